@@ -312,7 +312,7 @@ const CASES: Readonly<Record<string, readonly Change[]>> = {
   'volume-without-disk': failed('no disks matched selector for volume'),
   'volume-without-room': failed('no disks matched for volume (1 matched selector): 1 have not enough space'),
   'volume-mismatch': failed('filesystem type mismatch: ext4 != xfs'),
-  'tpm-refuses': failed('failed to unseal op: TPM_RC_POLICY_FAIL'),
+  'tpm-refuses': failed('error opening encrypted volume: failed to validate PCR policy digest for PCRs [7]: sealing policy digest does not match'),
   'volume-locked': failed('error opening encrypted volume: context deadline exceeded'),
   'disk-locked': failed('failed to acquire shared lock while probing blockdevice'),
   'volume-fails': [

@@ -51,9 +51,15 @@ export const DISK_RULES = {
     'Set `install.disk`. `ichor discover` lists the disks.',
     { breaks: ['install'] },
   ],
+  'tpm-only-key': [
+    'notice',
+    "A volume's only key is in the TPM and bound to the Secure Boot state, which a firmware update can change.",
+    'Add a second key.',
+    { mattersTo: ['install', 'volume'] },
+  ],
   'volume-disk-by-name': [
     'notice',
-    "A volume or `machine.disks` selects a disk by its `/dev` name, which can change between boots.",
+    'A volume or `machine.disks` selects a disk by its `/dev` name, which can change between boots.',
     'Use the selector that `ichor discover` shows for the disk.',
     { mattersTo: ['install', 'volume'] },
   ],

@@ -73,6 +73,20 @@ test.each([
   expect(await found('disk-key', on('w-1', fields))).toEqual(expected);
 });
 
+test.each([
+  [`${SECURE}, ${state(TPM)}`, ['notice']],
+  [`${SECURE}, ${state('tpm: { options: { pcrs: [7] } }')}`, ['notice']],
+  [
+    `${SECURE}, patches: [{ machine: { systemDiskEncryption: { state: ${keys(TPM)}, ephemeral: ${keys(TPM)} } } }]`,
+    ['notice'],
+  ],
+  [`${SECURE}, ${state('tpm: { options: { pcrs: [] } }')}`, []],
+  [`${SECURE}, ${state(TPM, KMS)}`, []],
+  [state(TPM), []],
+])('a firmware update would lock the only key: %s', async (fields, expected) => {
+  expect(await found('tpm-only-key', on('w-1', fields))).toEqual(expected);
+});
+
 const FLUX = top('gitops: { flux: { repo: "https://git.example/ops" } }');
 const argo = (values: string): Edit => top(`gitops: { argocd: { values: { ${values} } } }`);
 const DOMAIN: Edit = ['  vip:', '  domain: k8s.home\n  vip:'];

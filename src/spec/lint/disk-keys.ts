@@ -1,36 +1,72 @@
 /** Checks that a machine has what its disk encryption keys need. Talos formats a volume only if it can create all of the volume's keys. */
 import { isUuidFitForKey } from '../../catalog/disk-keys.ts';
+import { isAtLeastMinor } from '../../catalog/version.ts';
+import { byRule } from '../../reference/rules/rules.ts';
 import type { EffectiveConfig } from '../../talos/effective/effective-config.ts';
 import type { EncryptedVolume } from '../../talos/effective/host.ts';
 import type { Finding } from '../finding.ts';
 import type { NodeSpec } from '../model.ts';
 import { ownInstaller } from '../patched-installer.ts';
-import { documentPosition, findingIn, type ConfigRule, type Problem } from './rule.ts';
+import { documentPosition, findingIn, type ConfigRule, type ConfiguredCluster, type Problem } from './rule.ts';
 
-export const diskKeyRule: ConfigRule = {
-  name: 'the machine meets the requirements of its disk encryption keys',
-  check: (cluster) =>
-    cluster.nodes.flatMap((node) => {
-      const config = cluster.configOf(node);
-      return (config?.host.encrypted ?? []).flatMap((volume) =>
-        problemsOf(node, volume, config?.links ?? []).map((problem): Finding => {
-          const { kind, name } = volume;
-          const finding = { ...problem, rule: 'disk-key' as const, node: node.name };
-          const where = kind && documentPosition(cluster, node, { kind, name }, [['encryption']]);
-          if (where) return { ...finding, where };
-          const own = ['nodes', node.name];
-          const spec = [[...own, 'volumes', name, 'encryption'], own];
-          return findingIn(cluster, finding, { node, config: [['machine', 'systemDiskEncryption']], spec });
-        }),
-      );
+export const diskKeyRules: readonly ConfigRule[] = [
+  {
+    name: 'the machine meets the requirements of its disk encryption keys',
+    check: (cluster) =>
+      cluster.nodes.flatMap((node) => {
+        const config = cluster.configOf(node);
+        return (config?.host.encrypted ?? []).flatMap((volume) =>
+          problemsOf(node, volume, config?.links ?? []).map((problem) =>
+            keyFinding(cluster, node, volume, { ...problem, rule: 'disk-key' }),
+          ),
+        );
+      }),
+  },
+  {
+    name: 'a firmware update locks no volume for good',
+    check: (cluster) => cluster.nodes.flatMap((node) => checkOnlyKey(cluster, node)),
+  },
+];
+
+function keyFinding(
+  cluster: ConfiguredCluster,
+  node: NodeSpec,
+  { kind, name }: EncryptedVolume,
+  problem: Problem,
+): Finding {
+  const finding = { ...problem, node: node.name };
+  const where = kind && documentPosition(cluster, node, { kind, name }, [['encryption']]);
+  if (where) return { ...finding, where };
+  const own = ['nodes', node.name];
+  const spec = [[...own, 'volumes', name, 'encryption'], own];
+  return findingIn(cluster, finding, { node, config: [['machine', 'systemDiskEncryption']], spec });
+}
+
+function checkOnlyKey(cluster: ConfiguredCluster, node: NodeSpec): readonly Finding[] {
+  const volumes = (cluster.configOf(node)?.host.encrypted ?? []).filter(({ needsSameFirmware }) => needsSameFirmware);
+  const [first] = volumes;
+  if (first === undefined || !canSealKeys(node)) return [];
+  // Talos keeps the PCRs of a key that exists. v1alpha1 and Talos 1.11 have no such option.
+  const hasOption = isAtLeastMinor(node.talos, '1.12') && volumes.every(({ kind }) => kind !== undefined);
+  return [
+    keyFinding(cluster, node, first, {
+      ...byRule('tpm-only-key'),
+      message: `the TPM holds the only key of ${volumes.map(({ name }) => name).join(', ')} on \`${node.name}\`: a firmware update that changes the Secure Boot state (PCR 7) locks the data`,
+      hint: `Add a second key in another slot, such as \`kms\`.${hasOption ? ' Or, before the volume is created, write `tpm: {options: {pcrs: []}}`: the key then opens with Secure Boot off, too.' : ''}`,
     }),
-};
+  ];
+}
+
+/** Only a signed UKI has the public key of the PCR policy (`internal/pkg/uki`). The user's own installer may have one. */
+function canSealKeys(node: NodeSpec): boolean {
+  return node.image.secureboot || ownInstaller(node) !== undefined;
+}
 
 type KeyProblem = Omit<Problem, 'rule'>;
 
 function problemsOf(node: NodeSpec, { name, keys }: EncryptedVolume, links: EffectiveConfig['links']): KeyProblem[] {
   const subject = `${name} of \`${node.name}\``;
-  const { image, identity, proxmox } = node;
+  const { identity, proxmox } = node;
   // Only a warning if there is another key, which can still open an existing volume.
   const severityOf = (kind: string): Problem['severity'] => (keys.every((key) => key === kind) ? 'error' : 'warning');
   const problems: KeyProblem[] = [];
@@ -40,8 +76,7 @@ function problemsOf(node: NodeSpec, { name, keys }: EncryptedVolume, links: Effe
       message: `${subject} has a \`tpm\` key, but the virtual machine is created without a TPM: Talos cannot create the volume`,
       hint: 'Write `proxmox: {tpm: true}`, or use a `nodeID` or `kms` key.',
     });
-  // Only a signed UKI has the public key of the PCR policy (`internal/pkg/uki`).
-  if (keys.includes('tpm') && !image.secureboot && ownInstaller(node) === undefined)
+  if (keys.includes('tpm') && !canSealKeys(node))
     problems.push({
       severity: severityOf('tpm'),
       message: `${subject} has a \`tpm\` key, but the image is not a Secure Boot image: Talos cannot seal the key without its signed PCR policy`,

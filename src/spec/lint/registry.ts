@@ -13,7 +13,7 @@ import { bootRules } from './boot.ts';
 import { certNameRule } from './cert-names.ts';
 import { cniRule } from './cni.ts';
 import { controlPlaneRules } from './control-plane.ts';
-import { diskKeyRule } from './disk-keys.ts';
+import { diskKeyRules } from './disk-keys.ts';
 import { endpointConfigRules, endpointRules } from './endpoint.ts';
 import { featureRules, containerdRules } from './features.ts';
 import { hostnameRule } from './hostname.ts';
@@ -114,7 +114,7 @@ const CONFIG_RULES: readonly ConfigRule[] = [
   ...firewallRules,
   ...controlPlaneRules,
   ...releaseRules,
-  diskKeyRule,
+  ...diskKeyRules,
   cniRule,
   addonValuesRule,
   gitOpsClusterRule,

@@ -41,6 +41,8 @@ export interface EncryptedVolume {
   readonly kind?: string;
   readonly name: string;
   readonly keys: readonly KeyKind[];
+  /** True if all keys are TPM keys that are bound to the Secure Boot state, PCR 7. */
+  readonly needsSameFirmware?: boolean;
 }
 
 const KEY_KINDS = ['static', 'nodeID', 'kms', 'tpm'] as const;
@@ -87,14 +89,21 @@ export function effectiveHost(config: ConfigDocuments): EffectiveHost {
 function encryptedVolumes({ legacy, all }: ConfigDocuments): readonly EncryptedVolume[] {
   const older = Object.entries(mapAt(legacy, 'machine', 'systemDiskEncryption')).map(([name, encryption]) => ({
     name: name.toUpperCase(),
-    keys: keysOf(encryption),
+    ...keysOf(encryption),
   }));
   const documents = ['VolumeConfig', 'UserVolumeConfig', 'RawVolumeConfig', 'SwapVolumeConfig'].flatMap((kind) =>
-    all(kind).map((volume) => ({ kind, name: textAt(volume, 'name') ?? '', keys: keysOf(volume['encryption']) })),
+    all(kind).map((volume) => ({ kind, name: textAt(volume, 'name') ?? '', ...keysOf(volume['encryption']) })),
   );
   return [...older, ...documents].filter(({ keys }) => keys.length > 0);
 }
 
-function keysOf(encryption: unknown): readonly KeyKind[] {
-  return listAt(encryption, 'keys').flatMap((key) => KEY_KINDS.filter((kind) => isRecord(valueAt(key, kind))));
+function keysOf(encryption: unknown): Pick<EncryptedVolume, 'keys' | 'needsSameFirmware'> {
+  const keys = listAt(encryption, 'keys');
+  // PCR 7 is the default only without `options` (machinery `EncryptionKeyTPM.PCRs`).
+  const isBound = (tpm: unknown): boolean =>
+    isRecord(tpm) && (!isRecord(tpm['options']) || listAt(tpm, 'options', 'pcrs').includes(7));
+  return {
+    keys: keys.flatMap((key) => KEY_KINDS.filter((kind) => isRecord(valueAt(key, kind)))),
+    needsSameFirmware: keys.every((key) => isBound(valueAt(key, 'tpm'))),
+  };
 }
