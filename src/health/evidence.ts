@@ -199,6 +199,8 @@ export interface KubernetesEvidence extends Partial<ObjectReadings> {
   /** The workloads in kube-system. */
   readonly workloads: readonly Omit<Workload, 'labels'>[];
   readonly ciliumReplacesKubeProxy: boolean;
+  /** Cilium masquerades and routes in BPF, past the host's network stack. */
+  readonly ciliumBypassesHost?: true;
   readonly unavailableApis?: readonly UnavailableApi[];
   /** The workloads of all namespaces that lack ready pods. */
   readonly unreadyWorkloads?: readonly UnreadyWorkload[];

@@ -60,6 +60,8 @@ export async function readSystemWorkloads(source: KubernetesReading): Promise<Ku
     pendingCertificates: requests,
     workloads: [...deployments, ...daemonSets].map(({ name, desired, ready }) => ({ name, desired, ready })),
     ciliumReplacesKubeProxy: /^(true|strict)$/.test(cilium?.data['kube-proxy-replacement'] ?? ''),
+    ...(cilium?.data['enable-bpf-masquerade'] === 'true' &&
+      cilium.data['enable-host-legacy-routing'] !== 'true' && { ciliumBypassesHost: true }),
     unavailableApis: apis.flatMap((api) => toUnavailableApi(api) ?? []),
   };
 }

@@ -37,6 +37,12 @@ const logged = (source: string, text: string): Pair => [log(source, text), log(s
 const kernel = (fires: string, quiet: string): Pair => both((text) => log('kernel', text, HOUR), fires, quiet);
 const podSays = (text: string): Pair =>
   both((said) => pod('storage-system/agent', 'Error', said), text, 'exit status 1');
+/** CoreDNS is ready, and so no troubled pod. */
+const hostDnsTimeout = (ageMs: number, ciliumBypassesHost?: true): Change => {
+  const text = '[ERROR] plugin/errors: 2 a.example. A: read udp 10.244.0.5:4711->169.254.116.108:53: i/o timeout';
+  const podLogs = [{ pod: 'kube-system/coredns-1', node: 'w-1', lines: [{ at: NOW - ageMs, text }] }];
+  return kube({ ciliumBypassesHost, podLogs });
+};
 const pull = (why: string): Change => problem('pull', `failed to pull and unpack image "a.test/b:1": ${why}`);
 const pulled = (why: string): Pair => both(pull, why, 'unexpected EOF');
 const found = (rule: string): Pair => both(finding, rule, 'manifest-behind');
@@ -205,7 +211,7 @@ const CASES: Readonly<Record<string, readonly Change[]>> = {
   'cilium-capabilities': podSays('unable to apply caps: operation not permitted'),
   'legacy-iptables': podSays("iptables v1.8.9 (legacy): can't initialize iptables table `nat'"),
   'two-proxies': both((name) => kube({ ciliumReplacesKubeProxy: true, workloads: [{ name }] }), 'kube-proxy', 'cilium'),
-  'coredns-host-dns': podSays('read udp 10.244.0.5:4711->169.254.116.108:53: i/o timeout'),
+  'coredns-host-dns': [hostDnsTimeout(0, true), hostDnsTimeout(0), hostDnsTimeout(HOUR, true)],
   'coredns-down': both((ready) => kube({ workloads: [{ name: 'coredns', desired: 2, ready }] }), 0, 1),
   'serving-certificate-pending': both(
     (signer) => kube({ pendingCertificates: [{ name: 'csr-1', node: 'w-1', signer }] }),
@@ -312,7 +318,9 @@ const CASES: Readonly<Record<string, readonly Change[]>> = {
   'volume-without-disk': failed('no disks matched selector for volume'),
   'volume-without-room': failed('no disks matched for volume (1 matched selector): 1 have not enough space'),
   'volume-mismatch': failed('filesystem type mismatch: ext4 != xfs'),
-  'tpm-refuses': failed('error opening encrypted volume: failed to validate PCR policy digest for PCRs [7]: sealing policy digest does not match'),
+  'tpm-refuses': failed(
+    'error opening encrypted volume: failed to validate PCR policy digest for PCRs [7]: sealing policy digest does not match',
+  ),
   'volume-locked': failed('error opening encrypted volume: context deadline exceeded'),
   'disk-locked': failed('failed to acquire shared lock while probing blockdevice'),
   'volume-fails': [
@@ -384,6 +392,14 @@ describe.each(RULES.filter(({ find }) => find !== undefined))('the rule $id', (r
   test('does not fire on similar cases', () => {
     expect(new Set(quiet.map((change) => find(evidenceWith(change))?.length))).toEqual(new Set([0]));
   });
+});
+
+test('failed lookups of the probe are a consequence of a host resolver that CoreDNS cannot reach', () => {
+  const probe = [{ kind: 'tested', node: 'cp-1', peers: [], failed: ['upstream'] }];
+
+  expect(diagnose(evidenceWith(hostDnsTimeout(0, true), cluster({ probe })))).toMatchObject([
+    { rule: 'coredns-host-dns', consequences: [{ rule: 'upstream-dns-fails' }] },
+  ]);
 });
 
 test('no rule fires on a healthy cluster', () => {

@@ -1,19 +1,35 @@
+import { condenseMessage } from '../../../observe/symptoms/problem.ts';
 import type { Rule } from '../../rule.ts';
-import { inPods } from '../../search.ts';
+import { nodeNamed } from '../../search.ts';
 import { conditional } from '../../remedy.ts';
+
+const RECENT_MS = 2 * 60_000;
 
 export const corednsHostDns: Rule = {
   id: 'coredns-host-dns',
   component: 'cni',
   follows: ['dns'],
-  reads: ['pods'],
+  reads: ['system-workloads', 'objects'],
   title: "CoreDNS cannot reach the node's resolver",
   why: "Talos forwards cluster DNS to 169.254.116.108, which Cilium's BPF masquerading does not route.",
   remedy: [
-    'Set `machine.features.hostDNS.forwardKubeDNSToHost: false` in a patch, and run ',
+    'Set `hostDNS.forwardKubeDNSToHost: false` in a patch: under `machine.features`, or from Talos 1.14 on in ResolverConfig. Run ',
     conditional('ichor apply'),
+    ', then ',
+    conditional('kubectl -n kube-system rollout restart deployment coredns'),
     '.',
   ],
   texts: { other: ['169.254.116.108:53: i/o timeout'] },
-  find: inPods,
+  find(evidence, matches) {
+    const { kubernetes } = evidence;
+    // Without Cilium's setting, the same line means only that a name server is slow.
+    if (kubernetes?.ciliumBypassesHost !== true) return [];
+    // CoreDNS stays ready while its upstream is silent, so it is never among the troubled pods.
+    return (kubernetes.podLogs ?? []).flatMap(({ pod, node: name, lines }) => {
+      const node = nodeNamed(evidence, name);
+      const now = evidence.nodes.find((one) => one.name === node)?.now ?? evidence.at;
+      const last = lines.findLast(({ at, text }) => now - at < RECENT_MS && matches(text));
+      return last === undefined ? [] : { node, evidence: [`pod ${pod}: ${condenseMessage(last.text)}`] };
+    });
+  },
 };
