@@ -44,10 +44,18 @@ export const COMPONENTS = [
 export type Component = (typeof COMPONENTS)[number];
 
 /**
- * The program that prints an error text. A test verifies that the program contains the text, except for `other`, which covers the kernel,
- * add-ons and Proxmox VE.
+ * The program that prints an error text. A test verifies that the program contains the text. An `other` text is of another program or
+ * release, and `texts.test.ts` names the source in which it was read. Nobody has seen the source of an `assumed` one.
  */
-export type MessageSource = 'talos' | 'talosctl' | 'etcd' | 'kubelet' | 'apiserver' | 'containerd' | 'other';
+export type MessageSource =
+  | 'talos'
+  | 'talosctl'
+  | 'etcd'
+  | 'kubelet'
+  | 'apiserver'
+  | 'containerd'
+  | 'other'
+  | 'assumed';
 
 export type Severity = 'error' | 'warning';
 

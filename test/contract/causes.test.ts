@@ -40,15 +40,17 @@ async function withArgument(part: 'kubelet' | 'apiServer'): Promise<OperatorWorl
 
 describe('a first bring-up that is stuck', () => {
   test.each([
-    {
-      what: 'a silent time server',
+    // The two minors log a failed query in different forms.
+    ...['v1.13.9', 'v1.14.7'].map((talos) => ({
+      what: `a silent time server on ${talos}`,
       cause: /cp-1: time is not in sync.*time\.cloudflare\.com.*i\/o timeout/,
       async make() {
-        const world = await operatorWorld(`${FILE}\naccept: [{ rule: no-time, reason: a test }]\n`);
+        const file = FILE.replace(/^talos: .*/m, `talos: ${talos}`);
+        const world = await operatorWorld(`${file}\naccept: [{ rule: no-time, reason: a test }]\n`);
         world.simulation.fault('cp-1', { kind: 'time-server-silent', server: 'time.cloudflare.com' });
         return world;
       },
-    },
+    })),
     {
       what: 'an image that cannot be pulled',
       cause: /cp-1: registry\.k8s\.io\/etcd:\S+ cannot be pulled: .*no such host/,

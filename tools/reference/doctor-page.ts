@@ -10,7 +10,7 @@ export function doctorPage(): string {
   return page(
     'What the doctor knows',
     `In the order in which [\`ichor doctor\`](../guide/doctor.md) names causes. Rules marked "all" run in [every view](behaviour/health.md). The doctor finds those marked "text" only when you give it the message.
-\`ichor doctor RULE\` prints one entry.`,
+\`ichor doctor RULE\` prints one entry. A message is checked against the program that prints it, or its source, unless it is marked "assumed".`,
     table(
       ['Rule', 'Runs in', 'Fault', 'Fix', 'Messages'],
       rules.map(({ id, reads, title, why, remedy, texts = {} }) => [
@@ -22,7 +22,9 @@ export function doctorPage(): string {
             : 'doctor',
         `${title}. ${why}`,
         remedyText(remedy),
-        Object.values(texts).flat().map(code).join('\n'),
+        Object.entries(texts)
+          .flatMap(([source, all]) => all.map((text) => `${code(text)}${source === 'assumed' ? ' (assumed)' : ''}`))
+          .join('\n'),
       ]),
     ),
   );

@@ -33,8 +33,8 @@ export async function readVolumeProblems({ session, options }: ProblemSource): P
     }));
 }
 
-/** `time query error with server "10.5.0.9" {"component": …, "error": "read udp …: i/o timeout"}` */
-const TIME_ERROR = /time query error with server "([^"]+)".*"error": ?"((?:[^"\\]|\\.)*)"/;
+/** `time query error with server "10.5.0.9" {…, "error": "read udp …: i/o timeout"}`. From Talos 1.14 on, the server is a field. */
+const TIME_ERROR = /time query error(?: with server |.*"server": ?)"([^"]+)".*"error": ?"((?:[^"\\]|\\.)*)"/;
 
 export async function readTimeProblems(source: ProblemSource): Promise<readonly NodeProblem[]> {
   const status = await readOne(source.session, machineStatusKind, undefined, source.options);

@@ -31,9 +31,13 @@ export function reconcileTimeSync(turn: Turn): void {
   if (!lacksTime) return;
   for (const id of ['etcd', 'kubelet', 'trustd'])
     if (run.services[id]?.state === 'Waiting') setService(turn, id, 'Waiting', WAITING);
-  for (const server of timeservers)
+  for (const server of timeservers) {
+    const [text, field] = isAtLeastMinor(run.image.talos, '1.14')
+      ? ['', `"server": "${server}", `]
+      : [` with server "${server}"`, ''];
     logLine(
       turn,
-      `time query error with server "${server}" {"component": "controller-runtime", "controller": "time.SyncController", "error": "read udp 0.0.0.0:40123->${server}:123: i/o timeout"}`,
+      `time query error${text} {"component": "controller-runtime", "controller": "time.SyncController", ${field}"error": "read udp 0.0.0.0:40123->${server}:123: i/o timeout"}`,
     );
+  }
 }

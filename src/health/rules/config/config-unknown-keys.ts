@@ -4,8 +4,14 @@ import { inspect } from '../../remedy.ts';
 export const configUnknownKeys: Rule = {
   id: 'config-unknown-keys',
   component: 'machine',
-  title: 'The config has a key that Talos does not recognise',
-  why: 'The key is misspelt, or newer than the Talos version on the node.',
+  title: 'Talos rejects a key or value of the config',
+  why: 'The key is misspelt or newer than the Talos version on the node, or its value is invalid.',
   remedy: [inspect('ichor check'), ' names the file and line.'],
-  texts: { talos: ['unknown keys found during decoding', 'failed to validate config acquired via'] },
+  texts: {
+    talos: [
+      'unknown keys found during decoding',
+      'failed to validate config acquired via',
+      'failed to validate on-disk config',
+    ],
+  },
 };

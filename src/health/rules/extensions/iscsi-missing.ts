@@ -14,6 +14,6 @@ export const iscsiMissing: Rule = {
     conditional('ichor apply'),
     '.',
   ],
-  texts: { other: ['make sure you have iscsiadm', 'iscsiadm: No such file', 'iscsiadm: not found'] },
+  texts: { other: ['make sure you have iscsiadm'], assumed: ['iscsiadm: No such file', 'iscsiadm: not found'] },
   find: inPods,
 };

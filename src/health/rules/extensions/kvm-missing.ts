@@ -8,6 +8,6 @@ export const kvmMissing: Rule = {
   title: 'A pod needs KVM, but its node does not provide it',
   why: 'The node is a VM without nested virtualization, or virtualization is off in the firmware.',
   remedy: "Set the VM's CPU type to `host`, and switch nested virtualization on.",
-  texts: { other: ['/dev/kvm: no such file', 'Could not access KVM kernel module'] },
+  texts: { other: ['Could not access KVM kernel module'], assumed: ['/dev/kvm: no such file'] },
   find: inPods,
 };

@@ -13,7 +13,13 @@ export const nvidiaDriver: Rule = {
     conditional('ichor apply'),
     '.',
   ],
-  texts: { other: ['NVRM: API mismatch', 'NVRM: … is not supported', '/sys/bus/pci/drivers/nvidia'] },
+  texts: {
+    other: [
+      'NVRM: API mismatch',
+      'NVRM: installed in this … system is not supported by',
+      '/sys/bus/pci/drivers/nvidia',
+    ],
+  },
   find: combineFinders(
     inKernelLog,
     onNodes((node, _, matches) => ({

@@ -13,6 +13,6 @@ export const tailscaleKey: Rule = {
     conditional('ichor apply'),
     '.',
   ],
-  texts: { other: ['invalid key: API key', 'invalid key: unable to validate API key'] },
+  texts: { assumed: ['invalid key: API key', 'invalid key: unable to validate API key'] },
   find: inLogs('ext-tailscale'),
 };

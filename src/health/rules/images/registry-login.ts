@@ -9,6 +9,9 @@ export const registryLogin: Rule = {
   title: 'The registry refuses the pull',
   why: "The image is private or does not exist. Credentials for a mirror go under the mirror's host name.",
   remedy: 'Add a RegistryAuthConfig patch for that host, or an image pull secret.',
-  texts: { containerd: ['pull access denied', 'failed to authorize'] },
+  texts: {
+    containerd: ['pull access denied', 'failed to authorize'],
+    other: ['unexpected status from …: 401 Unauthorized', 'unexpected status from …: 403 Forbidden'],
+  },
   find: inPulls,
 };

@@ -15,14 +15,7 @@ export const registryUnreachable: Rule = {
     conditional('ichor apply'),
     '.',
   ],
-  texts: {
-    other: [
-      'failed to do request … connection refused',
-      'failed to do request … i/o timeout',
-      'failed to do request … no route to host',
-      'failed to do request … no such host',
-    ],
-  },
+  texts: { other: ['failed to do request … dial tcp', 'failed to do request … i/o timeout'] },
   find: onAnyNode((node, evidence, matches) => {
     const failed = lastQuotedLines(failedPulls(node, evidence).filter(matches), 1);
     return (

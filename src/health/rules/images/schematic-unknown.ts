@@ -7,5 +7,5 @@ export const schematicUnknown: Rule = {
   title: 'The Image Factory does not know the schematic',
   why: 'An Image Factory builds images only for schematics that were submitted to it.',
   remedy: [conditional('ichor apply'), " submits the file's schematics."],
-  texts: { other: ['schematic ID … not found'] },
+  texts: { other: ['schematic ID … not found', 'schematic not found'] },
 };

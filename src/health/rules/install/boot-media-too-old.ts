@@ -13,6 +13,6 @@ export const bootMediaTooOld: Rule = {
     inspect('ichor image urls'),
     ' lists the images.',
   ],
-  texts: { talos: ['error decoding document … not registered'] },
+  texts: { talos: ['v1alpha1 …: not registered'] },
   find: inFindings('boot-media-too-old'),
 };

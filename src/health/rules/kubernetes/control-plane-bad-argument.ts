@@ -23,6 +23,7 @@ export const controlPlaneBadArgument: Rule = {
       'unknown flag: --',
       'invalid argument … for … flag',
       'unrecognized feature gate',
+      'cannot set feature gate',
       'enable-admission-plugins plugin … is unknown',
     ],
   },

@@ -24,6 +24,7 @@ export const kubeletBadSetting: Rule = {
       'failed to validate kubelet configuration',
       'failed to load kubelet config file',
       'unrecognized feature gate',
+      'cannot set feature gate',
     ],
   },
   find: inCrashes(/^kubelet$/),

@@ -9,7 +9,7 @@ export const legacyIptables: Rule = {
   why: 'The kernel of Talos 1.12 and later has only nftables.',
   remedy: 'Upgrade that component to a version that uses nftables.',
   texts: {
-    other: ["can't initialize iptables table", 'could not load module ip_tables', 'Module ip_tables not found'],
+    assumed: ["can't initialize iptables table", 'could not load module ip_tables', 'Module ip_tables not found'],
   },
   find: inPods,
 };

@@ -11,7 +11,13 @@ export const manifestFails: Rule = {
   why: 'A URL in `extraManifests` is wrong or unreachable, or an inline manifest is invalid.',
   setting: /^cluster\.(extra|inline)Manifests\b|^Kube(External|Inline)ManifestConfig\b/,
   remedy: ['Correct the manifest in the file, and run ', conditional('ichor apply'), '.'],
-  texts: { talos: ['k8s.ExtraManifestController … error downloading', 'k8s.ManifestApplyController … error creating'] },
+  texts: {
+    talos: [
+      'k8s.ExtraManifestController … error downloading',
+      'k8s.ExtraManifestController … error updating manifests',
+      'k8s.ManifestApplyController … error creating',
+    ],
+  },
   find: onNodes((node, _, matches) => {
     // Talos retries a manifest within a minute or so. A line from before the last change may be about one that is gone.
     const { changedAt = 0 } = node.config ?? {};

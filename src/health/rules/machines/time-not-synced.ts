@@ -15,7 +15,7 @@ export const timeNotSynced: Rule = {
     conditional('ichor apply'),
     '.',
   ],
-  texts: { talos: ['time is not in sync yet', 'time query error with server', 'Waiting for … time sync'] },
+  texts: { talos: ['time is not in sync yet', 'time query error', 'Waiting for … time sync'] },
   find: onNodes(({ problems = [] }) => ({
     evidence: problems.flatMap(({ kind, message }) => (kind === 'time' ? message : [])),
   })),

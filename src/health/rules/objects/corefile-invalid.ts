@@ -10,7 +10,14 @@ export const corefileInvalid: Rule = {
   title: 'CoreDNS rejects its changed Corefile',
   why: 'Running pods keep the previous Corefile. Each new pod crashes.',
   remedy: ['Correct the Corefile with ', conditional('kubectl -n kube-system edit configmap coredns'), '.'],
-  texts: { other: ['Corefile changed but reload failed', 'Corefile parse failed', 'Corefile: … Error during parsing'] },
+  texts: {
+    other: [
+      'Corefile changed but reload failed',
+      'Corefile parse failed',
+      'Corefile: … Error during parsing',
+      'Corefile: … Syntax error',
+    ],
+  },
   find: onCluster(({ kubernetes }, matches) => ({
     evidence: (kubernetes?.podLogs ?? []).flatMap(({ pod, lines }) => {
       // Skip unready pods, because the crash rules already report this log line.

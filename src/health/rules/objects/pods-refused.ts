@@ -10,7 +10,15 @@ export const podsRefused: Rule = {
   title: "The API server rejects a workload's pods",
   why: 'A quota, a LimitRange or an admission policy forbids them, or their ServiceAccount or class is missing. Existing pods keep running, but cannot be replaced.',
   remedy: 'Change or delete the object that the message names, or make the workload comply.',
-  texts: { apiserver: ['exceeded quota', 'error looking up service account', 'denied the request'] },
+  texts: {
+    apiserver: [
+      'exceeded quota',
+      'failed quota',
+      'error looking up service account',
+      'denied the request',
+      'denied request',
+    ],
+  },
   find: ({ kubernetes }) =>
     (kubernetes?.refusals ?? []).flatMap(({ object, message, by }) => {
       const hasOwnRule =

@@ -6,5 +6,5 @@ export const proxmoxContentType: Rule = {
   title: 'The Proxmox storage does not allow this content type',
   why: 'Each storage has a list of content types, and this one lacks iso, import or images.',
   remedy: 'Allow the type under Datacenter, Storage, or choose another storage in the cluster file.',
-  texts: { other: ['storage … content-type', 'storage … content type'] },
+  texts: { other: ['storage … content-type', 'storage … content type', 'content type … is not available on storage'] },
 };

@@ -6,5 +6,5 @@ export const proxmoxRootOnly: Rule = {
   title: 'Only root may set this VM option',
   why: 'Proxmox VE does not let API tokens set `args` or raw device paths.',
   remedy: 'Use a resource mapping for devices, and `platform: nocloud` for the first address.',
-  texts: { other: ['only root can set'] },
+  texts: { other: ['only root can … config'] },
 };

@@ -12,6 +12,7 @@ export const volumeFails: Rule = {
   title: 'A volume has failed',
   why: "Talos' message names the reason.",
   remedy: "Check the disk, and the volume's size and selector in the cluster file.",
+  texts: { talos: ['multiple disks matched … for disk volume'] },
   find: onNodes(({ facts }) => ({
     evidence: (facts.volumes ?? [])
       // A whole-disk volume that selects by `system_disk` keeps the error that STATE has during an install.

@@ -10,6 +10,6 @@ export const volumeMismatch: Rule = {
   title: "A volume's format on disk differs from the config",
   why: 'A partition of that name is left over from earlier use, or the config has lost its encryption settings.',
   remedy: ['Put the old settings back. If the data is not needed, run ', conditional('ichor wipe NODE VOLUME'), '.'],
-  texts: { talos: ['filesystem type mismatch', 'no encryption config provided'] },
+  texts: { talos: ['filesystem type mismatch', 'block dev type mismatch', 'no encryption config provided'] },
   find: inVolumes,
 };
