@@ -102,7 +102,12 @@ describe('disk checks on a machine in maintenance mode', () => {
     ['no disk', 'disk.serial == "N2"', NVME, ['error volume-disk-missing']],
     ['only the install disk', 'disk.serial == "S1"', NVME, ['error volume-disk-missing']],
   ])('a whole-disk volume is judged if it matches %s', (_, match, second, rules) => {
-    const whole = { kind: 'UserVolumeConfig', name: 'a', volumeType: 'disk', provisioning: { diskSelector: { match } } };
+    const whole = {
+      kind: 'UserVolumeConfig',
+      name: 'a',
+      volumeType: 'disk',
+      provisioning: { diskSelector: { match } },
+    };
 
     expect(rulesOf([], { disks: [SDA, second], documents: [whole] })).toEqual(rules);
   });
@@ -145,7 +150,8 @@ describe('disk checks on a machine in maintenance mode', () => {
 
   test('a volume on the boot disk counts in a patch too', () => {
     const disks = [disk('sda', 64 * 2 ** 30, { serial: 'S1', transport: 'ata' })];
-    const text = 'kind: UserVolumeConfig\nname: a\nprovisioning: { diskSelector: { match: system_disk }, minSize: 5GB }';
+    const text =
+      'kind: UserVolumeConfig\nname: a\nprovisioning: { diskSelector: { match: system_disk }, minSize: 5GB }';
 
     expect(rulesOf([], { disks }, { patches: [{ text, origin: { layer: { kind: 'cluster' } } }] })).toContain(
       'warning install-disk-tight',
@@ -163,4 +169,25 @@ test('a running node gets a warning if `install.disk` does not select its system
     'warning install-disk-is-another',
   ]);
   expect(rulesOf([], { kind: 'secure', systemDisk: { devPath: '/dev/sda' } })).toEqual([]);
+});
+
+test.each<[string, Partial<NodeSpec>, RegExp]>([
+  ['a PC', { install: { disk: { type: 'nvme' }, wipe: false } }, /^To reinstall .*"Reset Talos installation"/],
+  [
+    'a board that should use its NVMe disk',
+    { hardware: ['rpi_generic'], install: { disk: { type: 'nvme' }, wipe: false } },
+    /^Keep \/dev\/mmcblk0 .*`volumes.EPHEMERAL.disk` .*nvme0n1.*`ichor image urls --node w-1`.*remove the card\.$/,
+  ],
+  [
+    'a board that keeps its card',
+    { hardware: ['rpi_generic'], install: { disk: { type: 'sd' }, wipe: false } },
+    /^A board runs the image .*`ichor image urls --node w-1`/,
+  ],
+])('%s that runs from an SD card gets advice that it can follow', (_, node, hint) => {
+  const disks = [disk('mmcblk0', 64e9, { transport: 'mmc' }), NVME];
+  const [installed] = remarksOf([], { disks, systemDisk: { devPath: '/dev/mmcblk0' } }, node);
+
+  expect(installed?.hint).toMatch(hint);
+  // Talos refuses that for the disk with its META.
+  expect(installed?.hint).not.toContain('wipe disk');
 });

@@ -11,6 +11,7 @@ import { valueOf, type NodeObservation, type ObservedDisk } from '../../observe/
 import { byRule } from '../../reference/rules/rules.ts';
 import { diskExpression } from '../../render/disk-expression.ts';
 import type { Finding } from '../../spec/finding.ts';
+import { overlayOf } from '../../spec/lint/boards.ts';
 import { kernelNameIn } from '../../spec/lint/disk-choice.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import { configValues } from '../../talos/config-values.ts';
@@ -97,9 +98,20 @@ function existingInstallFindings(
       severity: isElsewhere ? 'error' : 'warning',
       rule: 'already-installed',
       message: `${node.name}: Talos${talos === undefined ? '' : ` ${talos}`} is already installed on ${system.devPath}${isElsewhere ? `, and \`install.disk\` matches ${target.devPath}` : ''}: the machine is not reinstalled, and boots the existing install with the new config`,
-      hint: `To reinstall the machine instead, choose the entry "Reset Talos installation" of its boot menu (\`talos.experimental.wipe=system\`), or wipe the disk in maintenance: \`talosctl wipe disk ${shellWord(system.devPath.replace('/dev/', ''))} --insecure\`.`,
+      hint: reinstallHint(node, system.devPath, isElsewhere ? target : undefined),
     },
   ];
+}
+
+/** Talos refuses to wipe the disk that holds its META. A board has no boot medium besides that disk, so it must not be wiped at all. */
+function reinstallHint(node: NodeSpec, system: string, other: ObservedDisk | undefined): string {
+  const isCard = system.startsWith('/dev/mmcblk');
+  if (overlayOf(node) === undefined && !(isCard && node.image.arch === 'arm64'))
+    return 'To reinstall the machine instead, choose the entry "Reset Talos installation" of its boot menu (`talos.experimental.wipe=system`).';
+  const image = `the disk image from \`ichor image urls --node ${shellWord(node.name)}\``;
+  if (other === undefined)
+    return `A board runs the image that was written to its disk. To start afresh, write ${image} to that disk.`;
+  return `Keep ${system} as \`install.disk\`${isCard ? ' (`sd`)' : ''}, and give \`volumes.EPHEMERAL.disk\` the selector of ${other.devPath}. Or, if the board can boot from ${other.devPath}, write ${image} to that disk and remove ${isCard ? 'the card' : system}.`;
 }
 
 /** Checks the install disk's size, since workload data that fills it causes the node's images to be evicted. */
@@ -134,7 +146,11 @@ interface MachineDisks {
   readonly target: ObservedDisk | undefined;
 }
 
-function selectorFindings(node: NodeSpec, volume: DeclaredVolume, { disks, target }: MachineDisks): readonly VolumeFinding[] {
+function selectorFindings(
+  node: NodeSpec,
+  volume: DeclaredVolume,
+  { disks, target }: MachineDisks,
+): readonly VolumeFinding[] {
   const { kind, match, document } = volume;
   if (kind === 'system' || match === undefined) return [];
   const name = document.replace(/.*\//, '');
@@ -158,40 +174,55 @@ function selectorFindings(node: NodeSpec, volume: DeclaredVolume, { disks, targe
     case 'many':
       return [
         {
-          severity: isWholeDisk || disks.some(
-            ({ devPath, foreign }) =>
-              foreign !== undefined &&
-              devPath !== target?.devPath &&
-              resolved.disks.some((one) => one.devPath === devPath),
-          )
-            ? 'error'
-            : 'warning',
+          severity:
+            isWholeDisk ||
+            disks.some(
+              ({ devPath, foreign }) =>
+                foreign !== undefined &&
+                devPath !== target?.devPath &&
+                resolved.disks.some((one) => one.devPath === devPath),
+            )
+              ? 'error'
+              : 'warning',
           rule: 'volume-disk-ambiguous',
           message: `${what}: ${describeResolvedDisk(resolved)}; ${isWholeDisk ? 'Talos fails a whole-disk volume unless exactly one does' : 'Talos uses the first that has room'}`,
           hint: 'Use the selector that `ichor discover` shows for the disk.',
         },
       ];
-    case 'one': {
-      const taken = disks.find(({ devPath }) => devPath === resolved.disk.devPath);
-      if (isWholeDisk && taken !== undefined && taken === target)
-        return [
-          {
-            ...byRule('volume-disk-missing'),
-            message: `${what} has no disk: it needs a whole one, and matches only the install disk ${taken.devPath}`,
-            hint: 'Select another disk, or remove `volumeType: disk`. `ichor discover` shows a selector for each disk.',
-          },
-        ];
-      if (taken?.foreign === undefined || taken.devPath === target?.devPath) return [];
-      if (isWholeDisk && !hasWrongFormat(taken, { volume })) return [];
-      return [
-        {
-          ...byRule('volume-disk-foreign'),
-          message: `${what} would be created on ${taken.devPath}, which holds ${taken.foreign.join(', ')}`,
-          hint: `Talos does not create a volume over other data. To erase that data, run \`talosctl wipe disk ${shellWord(taken.name)} --insecure\`.`,
-        },
-      ];
-    }
+    case 'one':
+      return chosenDiskFindings(
+        what,
+        volume,
+        disks.find(({ devPath }) => devPath === resolved.disk.devPath),
+        target,
+      );
     case 'unknown':
       return [];
   }
+}
+
+function chosenDiskFindings(
+  what: string,
+  volume: DeclaredVolume,
+  taken: ObservedDisk | undefined,
+  target: ObservedDisk | undefined,
+): readonly VolumeFinding[] {
+  const isWholeDisk = volume.type === 'disk';
+  if (isWholeDisk && taken !== undefined && taken === target)
+    return [
+      {
+        ...byRule('volume-disk-missing'),
+        message: `${what} has no disk: it needs a whole one, and matches only the install disk ${taken.devPath}`,
+        hint: 'Select another disk, or remove `volumeType: disk`. `ichor discover` shows a selector for each disk.',
+      },
+    ];
+  if (taken?.foreign === undefined || taken.devPath === target?.devPath) return [];
+  if (isWholeDisk && !hasWrongFormat(taken, { volume })) return [];
+  return [
+    {
+      ...byRule('volume-disk-foreign'),
+      message: `${what} would be created on ${taken.devPath}, which holds ${taken.foreign.join(', ')}`,
+      hint: `Talos does not create a volume over other data. To erase that data, run \`talosctl wipe disk ${shellWord(taken.name)} --insecure\`.`,
+    },
+  ];
 }

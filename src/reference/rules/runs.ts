@@ -31,7 +31,7 @@ export const RUN_RULES = {
   'already-installed': [
     'error or warning',
     'Talos is already on the disk, so the machine boots that installation instead of installing again.',
-    'To reinstall, reset the installation from the boot menu.',
+    'To reinstall, reset the installation from the boot menu. On a board, write the disk image again.',
     'in-plan',
   ],
   'api-version-removed': [
