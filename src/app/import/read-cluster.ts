@@ -6,6 +6,7 @@ import { IchorError, messageOf } from '../../base/errors.ts';
 import type { Random } from '../../base/system.ts';
 import { futurePatchOf, NEWEST } from '../../catalog/versions.ts';
 import type { KubernetesConnector, KubernetesSession } from '../../kubernetes/port.ts';
+import { inspectCertificate } from '../../pki/inspect.ts';
 import { issueKubernetesClientCertificate } from '../../pki/issue.ts';
 import { bundleFromMachineConfig } from '../../secrets/bundle-extract.ts';
 import { decodePair, decodePem } from '../../secrets/bundle.ts';
@@ -40,6 +41,8 @@ export interface ClusterAccess {
   readonly nodes: readonly string[];
   /** If true, an unreachable node is skipped with a note instead of failing the import. */
   readonly skipsUnreachable: boolean;
+  /** Names a file of the user that gives access without the talosconfig, with its commands. */
+  readonly otherWayIn?: () => string | undefined;
   readonly now: Date;
   readonly random: Random;
   readonly signal: AbortSignal;
@@ -176,6 +179,19 @@ async function readFirstReachableNode(
     throw new IchorError('invalid-input', 'the talosconfig has no endpoints', {
       hint: 'Pass the address of a control plane with --endpoints.',
     });
+  // The date is checked only now, since this computer's clock may be the wrong one.
+  const { notAfter } = inspectCertificate(access.credentials.certPem);
+  if (notAfter < access.now)
+    throw new IchorError(
+      first.code,
+      `the certificate of this talosconfig expired on ${notAfter.toISOString().slice(0, 10)}, so no node accepts it`,
+      {
+        hint:
+          access.otherWayIn?.() ??
+          'A control plane’s machine config or the secrets bundle gives access too: `ichor check FILE` prints the commands for either.',
+        cause: first,
+      },
+    );
   throw new IchorError(first.code, `no endpoint answers: ${reasons.map(messageOf).join('; ')}`, {
     hint: first.hint ?? 'Pass the address of a control plane with --endpoints.',
   });

@@ -1,7 +1,7 @@
 /** Looks at files and folders for what `spec/other-file.ts` recognises. */
 import { closeSync, openSync, readdirSync, readSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { otherFile, refuseOtherFile, type Expected, type OtherFile } from '../../spec/other-file.ts';
+import { otherFile, refuseOtherFile, type Expected, type FileKind, type OtherFile } from '../../spec/other-file.ts';
 
 const HEAD_BYTES = 512 * 1024;
 const MAX_FILES = 200;
@@ -47,11 +47,11 @@ export async function readAs<T>(cwd: string, file: string, expected: Expected, r
   }
 }
 
-/** Names the folder's most useful file of another tool, and the way in from it. */
-export function wayInFrom(cwd: string, folder: string): string | undefined {
+/** Names the folder's most useful file of another tool, and the way in from it. `kinds` limits the choice. */
+export function wayInFrom(cwd: string, folder: string, kinds?: readonly FileKind[]): string | undefined {
   const [best] = USUAL_FOLDERS.flatMap((inner) => filesIn(cwd, join(folder, inner)))
     .flatMap((file) => recogniseFile(cwd, file) ?? [])
-    .filter(({ kind }) => kind !== 'cluster')
+    .filter(({ kind }) => kind !== 'cluster' && kinds?.includes(kind) !== false)
     .toSorted((left, right) => left.rank - right.rank);
   return best && `${best.file} is ${best.what}. ${best.hint}`;
 }

@@ -45,6 +45,7 @@ export async function runImportCluster(this: IchorContext, given: ImportClusterF
     endpoints: flags.endpoints ?? [...endpoints, ...nodes],
     nodes: flags.nodes ?? [],
     skipsUnreachable: flags.skipUnreachable,
+    otherWayIn: () => wayInFrom(this.cwd, '.', ['talhelper', 'topf', 'controlplane', 'bundle']),
     now: wallClock.date(),
     random: this.random,
     signal: this.signal,
