@@ -47,9 +47,9 @@ import { RunLease } from './core/engine/run-lease.ts';
 import { LEASE_PLACE, StatusReader, type StatusOptions, type StatusDeps } from './core/engine/status.ts';
 import { waitForChange, type PollPause } from './core/engine/wait-for-change.ts';
 import type { Plan } from './core/plan/plan.ts';
-import { reportGuard, type BundleGuard } from './core/runner/bundle-guard.ts';
+import { reportGuard } from './core/runner/bundle-guard.ts';
 import type { Operation, Reading, RunDeps, RunRequest, RunResult } from './core/runner/operation.ts';
-import { readOperation, withRefusals } from './core/runner/reading.ts';
+import { readOperation, withRefusals, type ReadOptions } from './core/runner/reading.ts';
 import { runOperation } from './core/runner/runner.ts';
 import type { AskGates, GateCommands, StepTools } from './core/step/step-context.ts';
 import { bindPlan } from './subjects.ts';
@@ -155,12 +155,12 @@ function assembleLifecycle(deps: DepsWithIssuer): Lifecycle {
   const baseDeps = runDepsOf(deps, observer, emit, consents);
   const runDeps = { ...baseDeps, tools: { ...baseDeps.tools, cniInGit, addons }, lease };
   const status = new StatusReader(deps, observer, emit);
-  const read = (operation: Operation, signal: AbortSignal, guard?: BundleGuard): Promise<Reading> => {
+  const read = (operation: Operation, signal: AbortSignal, options?: ReadOptions): Promise<Reading> => {
     allowManyListeners(signal);
-    return readOperation(runDeps, operation, signal, { bundleGuard: guard });
+    return readOperation(runDeps, operation, signal, options);
   };
-  const plan: Lifecycle['plan'] = async (request, signal) => {
-    const reading = await read(converge(request), signal, reportGuard());
+  const plan = async (request: Parameters<typeof converge>[0], signal: AbortSignal, isForDrift = false) => {
+    const reading = await read(converge(request), signal, { bundleGuard: reportGuard(), isForDrift });
     return { observation: reading.input.observation, plan: reading.plan };
   };
   const run: Lifecycle['run'] = (operation, request, signal) =>
@@ -173,7 +173,7 @@ function assembleLifecycle(deps: DepsWithIssuer): Lifecycle {
       ),
     );
   return {
-    plan,
+    plan: (request, signal) => plan(request, signal),
     async preview(operation, signal) {
       const reading = await read(withStepKinds(operation), signal);
       return { plan: withRefusals(reading), note: reading.note, observation: reading.input.observation };
@@ -181,7 +181,7 @@ function assembleLifecycle(deps: DepsWithIssuer): Lifecycle {
     run,
     apply: (request, signal) => run(converge(request), request, signal),
     otherRun: (signal) => status.leaseHolder(signal),
-    status: (signal, options = {}) => status.status(() => plan({}, signal), options, signal),
+    status: (signal, options = {}) => status.status(() => plan({}, signal, true), options, signal),
     redactedConfigs: (signal) => readRedactedConfigs(observer.reach, runDeps.rendered, signal),
     seenAddons: (observation) => seenAddons(deps.cluster, observation, deps.digest),
     keptSecrets: async (signal) => readKept(runDeps, (await plan({}, signal)).observation, signal),

@@ -77,14 +77,18 @@ export function unusedAcceptances(
 }
 
 function acceptsFinding({ rule: name, nodes }: Acceptance, finding: Finding): boolean {
-  if (finding.rule !== name || finding.severity === 'error') return false;
-  const rule = RULES.get(name);
-  if (rule === undefined || whyNotAcceptable(rule) !== undefined) return false;
+  if (finding.rule !== name || finding.severity === 'error' || !isAcceptable(name)) return false;
   return nodes === undefined || (finding.node !== undefined && nodes.includes(finding.node));
 }
 
-/** Says how to run a plan that these findings stop. */
+function isAcceptable(name: string): boolean {
+  const rule = RULES.get(name);
+  return rule !== undefined && whyNotAcceptable(rule) === undefined;
+}
+
+/** Says how to run a plan that these findings stop. Empty if one of them cannot be accepted. */
 export function acceptanceHint(failures: readonly Finding[]): string {
+  if (!failures.every(({ rule }) => isAcceptable(rule))) return '';
   const entries = new Set(failures.map(({ rule }) => `{ rule: ${rule}, reason: "…" }`));
   return `To run it anyway, add \`accept: [${[...entries].join(', ')}]\` to the cluster file.`;
 }

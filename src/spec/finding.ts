@@ -23,7 +23,7 @@ export interface Finding {
   readonly addon?: string;
   /** When the predicted failure is certain. Absent if the step may work. */
   readonly certain?: Certainty;
-  /** The ids of the plan's steps that would fail. A run with one of them stops before its first change. */
+  /** The ids of the steps that would fail or be refused. Unless a window holds them, the plan has no steps, and its run ends before any change. */
   readonly stops?: readonly string[];
 }
 

@@ -283,9 +283,10 @@ test('the command line prints the warning in full, and does not count it again',
 
   expect(await ichor('apply --yes', 4)).toContain('a step would fail: CoreDNS is switched off');
   for (const command of ['plan', 'apply --dry-run']) {
-    const shown = await ichor(command, 2);
+    const shown = await ichor(command, 4);
 
     expect(shown).toMatch(/CoreDNS is switched off.* hint: Leave CoreDNS on.* This stops the run/);
+    expect(shown).toContain('Nothing is planned, because the run would stop');
     expect(shown).not.toContain('`ichor check` shows');
   }
   expect((await ichor('check --live')).match(/\[gitops-cluster\]/g)).toHaveLength(1);

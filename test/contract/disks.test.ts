@@ -166,7 +166,9 @@ test('a killed upgrade goes on with the node still drained, and a failed install
   await world.withKubernetes(({ objects }) => cordonNode(objects, 'w-1', 'a killed run', {}));
 
   const { steps, rules } = await planOf(world);
+  const third = await (await operatorWorld(extension('util-linux-tools'), { inside: world })).apply();
 
+  expect(third).toMatchObject({ exit: 4, outcomes: [], message: expect.stringContaining('has not booted it yet') });
   expect(rules).toContain('image-not-booted');
   expect(steps.map(({ kind }) => kind)).not.toContain('uncordon');
   expect(await world.apply()).toMatchObject({ exit: 0 });

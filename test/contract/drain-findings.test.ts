@@ -68,7 +68,7 @@ const MAYBE = 'w-1: the data of these claims is on one of its disks, and may be 
 
 test.each([
   ['an upgrade names storage that is not complete', ['v1.13.8', 'v1.13.9'], ['drain-storage']],
-  ['a rename names the volumes that are bound to the name, too', ['w-1:', 'w-9:'], ['drain-storage', 'volumes-bound']],
+  ['a rename names the volumes that are bound to the name', ['w-1:', 'w-9:'], ['volumes-bound']],
   ['a smaller volume names the claim on it', ['40GB', '20GB'], ['drain-storage', 'volumes-lost']],
   ['a change of the network drains nothing', ['1.1.1.1', '9.9.9.9'], []],
 ])('%s', async (_, [from = '', to = ''], rules) => {
@@ -77,7 +77,7 @@ test.each([
 
   const { plan } = await changed.plan();
 
-  expect(plan.steps).not.toEqual([]);
+  expect(plan.steps.length === 0).toBe(rules.includes('volumes-bound'));
   const warnings = plan.findings.filter(({ severity }) => severity === 'warning');
   expect([...new Set(warnings.map(({ rule }) => rule))]).toEqual(rules);
 });

@@ -274,10 +274,12 @@ describe('EPHEMERAL made again', () => {
     const { plan } = await world.plan();
     const result = await world.apply();
 
-    const [step] = plan.steps;
-    expect(step).toMatchObject({ id: 'relayout-node/cp-1/EPHEMERAL', impact: 'destroys' });
-    expect(step?.args['procedure']).toEqual(
-      expect.arrayContaining([expect.stringContaining('wipe disk sda4 --drop-partition')]),
+    expect(plan.steps).toEqual([]);
+    expect(plan.findings).toContainEqual(
+      expect.objectContaining({
+        stops: ['relayout-node/cp-1/EPHEMERAL'],
+        hint: expect.stringContaining('wipe disk sda4 --drop-partition'),
+      }),
     );
     expect(result).toMatchObject({
       exit: 4,

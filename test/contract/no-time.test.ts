@@ -20,7 +20,7 @@ test.each([
   async (talos, silent, cure) => {
     const { ichor, edit } = await withoutTime(talos, silent);
 
-    for (const said of [await ichor('check --live'), await ichor('plan', 2), await ichor('apply --yes', 4)]) {
+    for (const said of [await ichor('check --live'), await ichor('plan', 4), await ichor('apply --yes', 4)]) {
       expect(said).toContain('gets no time');
       expect(said.includes('4460')).toBe(silent === NTS);
     }

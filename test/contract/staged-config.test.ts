@@ -143,6 +143,21 @@ test.each([
   expect(await storedText(run)).toContain('somaxconn: "4096"');
   expect(result.exit, result.message).toBe(exit);
   expect(result.plan?.findings).toContainEqual(expect.objectContaining({ rule: 'stored-config' }));
+  expect(result).toMatchObject({ outcomes: [], plan: { steps: [] } });
+});
+
+test('a Talos upgrade boots what somebody else has staged, so the config change after it is not stopped', async () => {
+  const run = await world(
+    sysctls(', vm.swappiness: "10"'),
+    { inside: (await withSysctl())() },
+    '10.0.4.111, talos: v1.13.10',
+  );
+  await stageByHand(run);
+
+  const { steps, findings } = (await run.plan()).plan;
+
+  expect(steps.find(({ id }) => id === 'change-config/w-1')?.waitsFor).toContain('upgrade/w-1');
+  expect(findings.find(({ rule }) => rule === 'stored-config')).not.toHaveProperty('stops');
 });
 
 test("an edited copy of Ichor's own staged config is somebody else's", async () => {

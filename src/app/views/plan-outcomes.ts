@@ -5,6 +5,7 @@ import { applyConfig, kubernetesApi } from '../../lifecycle/bring-up/index.ts';
 import { changeText, notInEffectText } from '../../lifecycle/config/index.ts';
 import {
   barringFindings,
+  isStopped,
   outcomeOf,
   sends,
   shownActions,
@@ -221,6 +222,7 @@ const NOT_OBSERVED: ReadonlySet<string> = new Set(['effect-unread', 'image-unrea
 export function emptyPlanText({ plan, isPartial }: PlanViewInput): string {
   const named = (findings: readonly Finding[]): string =>
     [...new Set(findings.flatMap(({ node }) => node ?? []))].join(', ');
+  if (isStopped(plan)) return 'Nothing is planned, because the run would stop: see the findings.';
   const blockingFindings = barringFindings(plan);
   if (blockingFindings.some(({ rule }) => rule === 'bundle-outdated'))
     return 'Nothing is planned, because the secrets bundle is outdated.';

@@ -5,6 +5,7 @@ import { optional } from '../../base/record.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import {
   consentToken,
+  isStopped,
   lossSentences,
   type Consent,
   type NodeDrill,
@@ -80,8 +81,8 @@ export async function runOperation(
     },
   );
   if (result.exit === 3 || result.exit === 5) await doctor?.reportCauses(context.signal);
-  const warnings =
-    result.plan?.steps.length === 0 && result.outcomes.length === 0 ? context.deferredWarnings?.length : 0;
+  const isIdle = result.plan?.steps.length === 0 && result.outcomes.length === 0 && !isStopped(result.plan);
+  const warnings = isIdle ? context.deferredWarnings?.length : 0;
   for (const line of renderWarningCount(warnings)) say(context, line);
   if (printResult !== undefined && result.error !== undefined) throw result.error;
   if (flags.output === 'text' && drill !== undefined) print(context, renderDrill(drill));
@@ -170,10 +171,13 @@ function printDryRun(
     printPlanFindings(context, shown);
     printProse(
       context,
-      plan.steps.length === 0 ? 'Nothing to do.' : planText(context, context.process.stdout, flags, shown),
+      plan.steps.length === 0 && !isStopped(plan)
+        ? 'Nothing to do.'
+        : planText(context, context.process.stdout, flags, shown),
     );
     const line = context.words && renderSuggestedCommand(context.words, plan);
     if (line !== undefined) print(context, `\n${line}`);
   }
+  if (isStopped(plan)) throw new Exit(4);
   if (plan.steps.length > 0) throw new Exit(2);
 }

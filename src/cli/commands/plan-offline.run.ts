@@ -15,6 +15,7 @@ import {
   planForNodes,
   withConsents,
   withConsequences,
+  withoutRefusedWork,
   withPrecautions,
 } from '../../lifecycle/core/index.ts';
 import { workerTaints } from '../../observe/facts/node-keys.ts';
@@ -81,7 +82,7 @@ export async function runPlanOffline(context: IchorContext, flags: PlanFlags): P
   const names = new Set(selected.map(({ name }) => name));
   const chosen = flags.node === undefined ? whole : planForNodes(whole, names, input);
   const judged = withConsequences(chosen, input, { canStop: true });
-  const partialPlan = withConsents(withPrecautions(judged, input), input, given);
+  const partialPlan = withoutRefusedWork(withConsents(withPrecautions(judged, input), input, given), input);
   const isDisruptive = partialPlan.steps.some((step) => isDisruption(step, observation));
   const plan = isDisruptive
     ? { ...partialPlan, findings: [...partialPlan.findings, DRAIN_UNCHECKED_NOTICE] }

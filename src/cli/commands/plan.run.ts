@@ -3,7 +3,7 @@ import { selectNodes } from '../../app/project/cluster-file.ts';
 import { openLifecycle } from '../../app/runs/session.ts';
 import { imageDifferences } from '../../app/views/images.ts';
 import { ERROR_CODES, IchorError } from '../../base/errors.ts';
-import { barringFindings, isEmpty, kindOf, type Plan, type Step } from '../../lifecycle/core/index.ts';
+import { barringFindings, isEmpty, isStopped, kindOf, type Plan, type Step } from '../../lifecycle/core/index.ts';
 import { powerOnStep } from '../../lifecycle/power/index.ts';
 import { isOff } from '../../lifecycle/vms/index.ts';
 import type { NodeObservation, Observation } from '../../observe/facts/observation.ts';
@@ -99,12 +99,13 @@ function notComparedText(places: readonly string[]): string {
   return `Not compared, because they may be secret: ${places.map((place) => `\`${place}\``).join(', ')}.`;
 }
 
-/** Chooses the exit code. A plan with an error is no ordinary change, because `apply` would not finish it. */
+/** Chooses the exit code. A plan with an error or a certain failure is no ordinary change, because `apply` would not finish it. */
 function planExitCode(plan: Plan, { nodes }: Observation, runsOtherImages: boolean): number {
   const isStarted = ({ node }: NodeObservation): boolean =>
     powerOnStep.among(plan.steps).some((step) => step.node === node);
   const isSilent = (node: NodeObservation): boolean =>
     node.reached.kind === 'unreachable' && !isOff(node) && !isStarted(node);
+  if (isStopped(plan)) return ERROR_CODES.refused.exit;
   if (nodes.every(isSilent)) return ERROR_CODES.unreachable.exit;
   if (barringFindings(plan).length > 0) return ERROR_CODES.refused.exit;
   return !isEmpty(plan) || runsOtherImages ? ERROR_CODES['changes-pending'].exit : 0;

@@ -100,6 +100,6 @@ export const planCommand = buildCommand<PlanFlags, string[], IchorContext>({
   docs: docsOf(
     BRIEFS.plan,
     'It reads every machine and changes nothing. Before `ichor secrets generate` it uses temporary secrets, so --out is not available.',
-    'Exit code 0: nothing to do. 2: something to do, or a running config differs. 1: invalid input. 4: the plan has an error. 5: no node is reachable.',
+    'Exit code 0: nothing to do. 2: something to do, or a running config differs. 1: invalid input. 4: the plan has an error, or `apply` would stop for a certain failure. 5: no node is reachable.',
   ),
 });

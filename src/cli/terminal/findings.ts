@@ -72,7 +72,7 @@ function renderFinding(finding: Finding, colours: Colours): string {
   if (finding.frame !== undefined) lines.push(indent(finding.frame.trimEnd()));
   if (finding.hint !== undefined) lines.push(`  ${colours.bold('hint')}: ${finding.hint}`);
   if (finding.accepted !== undefined) lines.push(`  ${colours.bold('accepted')}: ${finding.accepted}`);
-  if (finding.stops !== undefined) lines.push(`  ${colours.red('This stops the run.')} ${acceptanceHint([finding])}`);
+  if (finding.stops !== undefined) lines.push(`  ${colours.red('This stops the run.')} ${acceptanceHint([finding])}`.trimEnd());
   return `${lines.join('\n')}\n`;
 }
 

@@ -4,7 +4,7 @@ import { isRisk } from '../../app/views/plan-risks.ts';
 import { sizeOf } from '../../app/views/plan-view-input.ts';
 import { roughDuration } from '../../base/duration.ts';
 import { counted, plural } from '../../base/plural.ts';
-import type { Plan } from '../../lifecycle/core/index.ts';
+import { isStopped, type Plan } from '../../lifecycle/core/index.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { renderHarmless, renderPending } from './plan-differences.ts';
 import { renderHeadline, renderOutcomes, renderRisks, type PlanScreen } from './plan-screen.ts';
@@ -15,9 +15,10 @@ export function renderPlan(screen: PlanScreen): string {
   const { plan, note, isVerbose, columns, warnings } = screen;
   const pending = renderPending(screen);
   const checked = renderWarningCount(warnings);
+  const isExplained = pending.length > 0 && (!isStopped(plan) || plan.held !== undefined);
   const parts =
     plan.steps.length === 0
-      ? [...(pending.length > 0 ? pending : [emptyPlanText(screen)]), ...renderHarmless(screen), ...checked]
+      ? [...pending, ...(isExplained ? [] : [emptyPlanText(screen)]), ...renderHarmless(screen), ...checked]
       : [
           renderHeadline(screen),
           ...(isVerbose === true ? renderSteps(screen) : [renderOutcomes(screen).join('\n')]),

@@ -27,6 +27,7 @@ import {
 import { afterFlannel, planCniMigration, planCniSettings } from '../cni-migration/index.ts';
 import {
   firecrackerFindings,
+  foreignStagingFindings,
   oneConfigAtATime,
   planConfigChanges,
   planConfigReboots,
@@ -95,7 +96,8 @@ const PASSES: readonly Pass[] = [
   (draft, { images }) => planUpgrades({ ...draft, input: { ...draft.input, images } }),
   (draft, { lastTalos }) => etcdRollbackFindings(draft, lastTalos),
   planKubeletRestarts,
-  forEachNode((draft, { name }) => planUnstaging(draft, name)),
+  // `foreignStagingFindings` reports what is not discarded.
+  forEachNode((draft, { name }) => void planUnstaging(draft, name)),
   planImageMatches,
   forEachNode(planInstallerName),
   planMoves,
@@ -125,6 +127,7 @@ const PASSES: readonly Pass[] = [
   orderingPass(unknownOnOneNodeFirst),
   planCniMigration,
   planKubernetesStage,
+  forEachNode((draft, { name }) => foreignStagingFindings(draft, name)),
   forEachNode(noTimeFindings),
   ciliumKernelFindings,
   cniLinkFindings,

@@ -48,7 +48,7 @@ export {
 } from './steps/reboot-for-config.ts';
 export { planManifestRestore } from './steps/restore-manifests.ts';
 export { requestManifestSyncConsent, syncManifests } from './steps/sync-manifests.ts';
-export { planUnstaging } from './steps/unstage-config.ts';
+export { foreignStagingFindings, planUnstaging } from './steps/unstage-config.ts';
 export { planNodeWrites } from './steps/write-node.ts';
 export { consentedUnknownChanges, unknownChangeConsent } from './unknown-changes.ts';
 export { unknownOnOneNodeFirst } from './unknown-first.ts';

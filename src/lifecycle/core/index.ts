@@ -27,7 +27,7 @@ export { bundleRefusal, outdatedBundle, unfinishedRotation } from './plan/bundle
 export { isDisruption, countsTowardDisruptionLimit } from './plan/invariants.ts';
 export { skippedStepReasons, nodesWithVerb, settingsText } from './plan/pending-text.ts';
 export { withConsequences } from './plan/consequences.ts';
-export { barringFindings, isEmpty, pendingDifferences, type Plan } from './plan/plan.ts';
+export { barringFindings, isEmpty, isStopped, pendingDifferences, type Plan } from './plan/plan.ts';
 export { pulledImages } from './plan/pulled-images.ts';
 export { UNATTENDED_COMMAND, unattendedSubplan } from './plan/unattended.ts';
 export { planForNodes } from './plan/waiting-nodes.ts';
@@ -35,7 +35,7 @@ export { checkGates } from './precautions/check-gates.ts';
 export { withPrecautions } from './precautions/precautions.ts';
 export { saveBestDatabase } from './precautions/save-database.ts';
 export type { Operation, Reading, RunRequest, RunResult } from './runner/operation.ts';
-export { withConsents } from './runner/reading.ts';
+export { withConsents, withoutRefusedWork } from './runner/reading.ts';
 export type { NodeDifference } from './step/draft.ts';
 export { withoutNodeName, type Outcome } from './step/outcome.ts';
 export type { Rotation } from './step/rotation-tools.ts';

@@ -8,6 +8,10 @@ import { shellWord } from '../../base/shell-word.ts';
 import { isTalosError } from '../../talos-api/errors.ts';
 import type { OpenNode } from '../core/step/change-node.ts';
 import { readLastInstaller, type LastInstaller } from '../../observe/facts/installed-image.ts';
+import { nodeIn, valueOf } from '../../observe/facts/observation.ts';
+import { followsReboot } from '../core/plan/disruption-order.ts';
+import type { Obstacle, ObstacleContext } from '../core/step/step-kind.ts';
+import type { NodeStep } from '../core/step/step.ts';
 
 /** The on-disk image store, so that the installer stays available if the drain stops an in-cluster registry. */
 const STORE = 'system';
@@ -39,9 +43,30 @@ export async function isInstalledForNextBoot(node: OpenNode, image: string): Pro
   const last = await readEndedInstaller(node);
   if (last?.isWritten !== true) return false;
   if (last.image === image) return true;
-  throw new IchorError('refused', `${node.name} has ${last.image} installed, and has not booted it yet`, {
-    hint: `Another upgrade now would overwrite the running version, which is the fallback. \`ichor reboot ${shellWord(node.name)}\` boots that image, and \`ichor rollback ${shellWord(node.name)}\` drops it. Then run this again.`,
-  });
+  const { message, hint } = otherImageInstalled(node.name, last.image);
+  throw new IchorError('refused', message, { hint });
+}
+
+/** Finds another image that the node has installed for its next boot. Only the pull can compare one that is named by a digest alone. */
+export function otherImageObstacles(
+  step: NodeStep,
+  installer: string,
+  { observation, steps }: ObstacleContext,
+): readonly Obstacle[] {
+  const seen = nodeIn(observation, step.node);
+  const image = seen && valueOf(seen.facts.unbootedImage);
+  if (image == null || followsReboot(step, steps)) return [];
+  const [installed, wanted] = [image, installer].map((name) => /[^/]+:[^/]+$/.exec(name.replace(/@.*/, ''))?.[0]);
+  return installed === undefined || wanted === undefined || installed === wanted
+    ? []
+    : [otherImageInstalled(step.node, image)];
+}
+
+function otherImageInstalled(node: string, image: string): { readonly message: string; readonly hint: string } {
+  return {
+    message: `${node} has ${image} installed, and has not booted it yet`,
+    hint: `Another upgrade now would overwrite the running version, which is the fallback. \`ichor reboot ${shellWord(node)}\` boots that image, and \`ichor rollback ${shellWord(node)}\` drops it. Then run this again.`,
+  };
 }
 
 /**

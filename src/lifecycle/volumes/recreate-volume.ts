@@ -4,7 +4,7 @@ import { whyClusterNotReady } from '../../observe/facts/holds.ts';
 import type { NodeObservation, ObservedVolume } from '../../observe/facts/observation.ts';
 import { controlPlanes } from '../../spec/model.ts';
 import { defaultsKeptOff } from '../config/index.ts';
-import { factDigests } from '../core/step/draft.ts';
+import { factDigests, wasPlanned } from '../core/step/draft.ts';
 import { ESTIMATES_MS } from '../core/step/estimates.ts';
 import { diskSlotFindings } from './disk-slots.ts';
 import { relayoutNode, remakeVolume } from './steps/remake-volume.ts';
@@ -36,6 +36,9 @@ export function planVolumeRecreation(work: VolumeWork, need: VolumeNeed, { talos
     whyClusterNotReady(draft.input.cluster, draft.input.observation) !== undefined
   )
     return;
+  // The upgrade brings a Talos that can do it, so the obstacle must not stop the upgrade.
+  const isUpgraded = wasPlanned(draft, `upgrade/${node.name}`) && resetDropsPartitions(node.talos);
+  if (isNode && isUpgraded && !resetDropsPartitions(talos)) return;
   const byHand = whyByHand(work, need, { talos, wipes });
   const noRoom = wipes === 'left' ? undefined : makeRoom(work, need, { mayErase: byHand === undefined });
   const blocked = noRoom ?? byHand;

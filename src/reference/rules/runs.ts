@@ -323,7 +323,7 @@ export const RUN_RULES = {
   ],
   'stored-config': [
     'warning',
-    'A node has a staged config that the cluster file does not ask for.',
+    'A node has a staged config that the cluster file does not ask for. It stops a run that would send the node another config.',
     '`ichor reboot` activates it. `ichor apply --prune` discards it.',
     'in-plan',
   ],
@@ -355,13 +355,13 @@ export const RUN_RULES = {
   'volume-grows': ['notice', 'A volume grows at the next boot.', 'Nothing to do.'],
   'pods-pinned': [
     'warning',
-    "Pods are pinned to the node's old name.",
+    "Pods are pinned to the node's old name. It stops the run.",
     'Pin them to the new name first, or confirm with `orphan:NODE/pods`.',
     'in-plan',
   ],
   'volumes-bound': [
     'warning',
-    "Persistent volumes are bound to the node's old name.",
+    "Persistent volumes are bound to the node's old name. It stops the run.",
     'Move their data, or confirm with `orphan:NODE/volumes`.',
     'in-plan',
   ],

@@ -14,7 +14,19 @@ import { missingLinks } from '../pinned-links.ts';
 import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts';
 import type { Observation } from '../../../observe/facts/observation.ts';
 import { isCniStep, findProductConflict, runningProductsFor } from '../running-product.ts';
-import { defineStep, done, due, GO, pending, wait, type Admission, type Judgement } from '../../core/step/step-kind.ts';
+import {
+  defineStep,
+  done,
+  due,
+  GO,
+  pending,
+  wait,
+  type Admission,
+  type Judgement,
+  onlyWaits,
+  type Obstacle,
+  type ObstacleContext,
+} from '../../core/step/step-kind.ts';
 import type { ClusterStep } from '../../core/step/step.ts';
 import { NO_OUTCOME } from '../../core/step/outcome.ts';
 import {
@@ -104,6 +116,7 @@ export const installAddon = defineStep<InstallStep>({
     args.isApplied === true
       ? `wait until ${args.title} is ready`
       : `${actionText(args)}${args.isUnseen === true ? ', if the cluster lacks it' : ''}`,
+  obstacles,
   judge,
   action: { admit, run },
 });
@@ -259,9 +272,24 @@ async function refuseMissingLinks(
       source.kind === 'chart' && { ofChain: { product, values: source.values } }),
   });
   if (missing === undefined) return;
-  throw new IchorError('refused', `${title} would find no network interface to use: in its values, ${missing}`, {
-    hint: 'Specify a link that every node has, or a pattern. The add-on was not applied.',
-  });
+  const { message, hint } = withoutInterface(title, missing);
+  throw new IchorError('refused', message, { hint: `${hint} The add-on was not applied.` });
+}
+
+function withoutInterface(title: string, missing: string): Required<Pick<Obstacle, 'message' | 'hint'>> {
+  return {
+    message: `${title} would find no network interface to use: in its values, ${missing}`,
+    hint: 'Specify a link that every node has, or a pattern.',
+  };
+}
+
+/** Finds a missing link that the file's values for the CNI name. A plan that also changes a node may create that link. */
+async function obstacles({ args }: InstallStep, context: ObstacleContext): Promise<readonly Obstacle[]> {
+  if (args.addon !== 'cni' || args.isApplied || args.isOnce || args.isUnseen) return [];
+  if (context.steps.some((step) => step.node !== undefined && !onlyWaits(step))) return [];
+  if (!args.adopts && !needsWrite(args, addonState(args.addon, context.observation))) return [];
+  const missing = await missingLinks(context);
+  return missing === undefined ? [] : [withoutInterface(args.title, missing)];
 }
 
 export function addonCall(context: StepContext, session: KubernetesSession): AddonCall {

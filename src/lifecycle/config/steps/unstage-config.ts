@@ -16,6 +16,7 @@ import {
   done,
   due,
   GO,
+  kindOf,
   pending,
   traitsOf,
   wait,
@@ -25,6 +26,8 @@ import {
 import type { NodeStep, Step, Texts } from '../../core/step/step.ts';
 import { changeText } from '../config-differences.ts';
 import { isImageRelated } from './match-image.ts';
+import { followsReboot } from '../../core/plan/disruption-order.ts';
+import { isInstallerImageChange } from '../../../observe/machine-config/inert-differences.ts';
 
 type UnstageStep = NodeStep<{ changes: Texts; isWanted?: true }>;
 
@@ -49,7 +52,7 @@ export function planUnstaging(draft: Draft, node: string): readonly Finding[] {
   const seen = nodeIn(draft.input.observation, node);
   const unwanted = seen === undefined ? [] : unwantedStagedChanges(seen);
   if (seen === undefined || unwanted.length === 0 || draft.barred.has(node)) return [];
-  if (!unwanted.every(({ mayGo }) => mayGo === true)) return [foreignFinding(node, unwanted)];
+  if (isForeign(unwanted)) return [foreignFinding(node, unwanted)];
   addStep(
     draft,
     seen,
@@ -59,6 +62,33 @@ export function planUnstaging(draft: Draft, node: string): readonly Finding[] {
       : '`--prune` removes what the file does not ask for',
   );
   return [];
+}
+
+/** Reports a config that somebody else has staged, once all steps are planned. It stops the steps that would discard it by sending another. */
+export function foreignStagingFindings({ input, steps, barred }: Draft, node: string): readonly Finding[] {
+  const seen = nodeIn(input.observation, node);
+  const unwanted = seen === undefined ? [] : unwantedStagedChanges(seen);
+  if (!isForeign(unwanted) || barred.has(node)) return [];
+  // `refuseIfStaged` lets a staged installer pass.
+  const senders = unwanted.every(isInstallerImageChange)
+    ? []
+    : steps.filter((step) => step.node === node && replacesConfig(step));
+  const stops = senders.filter((step) => !followsReboot(step, steps)).map(({ id }) => id);
+  const finding = foreignFinding(node, unwanted);
+  if (stops.length === 0) return [finding];
+  return [{ ...finding, message: `${finding.message}; changing its config now would discard that one`, stops }];
+}
+
+function isForeign(unwanted: readonly ConfigDifference[]): boolean {
+  return unwanted.some(({ mayGo }) => mayGo !== true);
+}
+
+/** True if the step sends a config that is made from the running one. A Talos upgrade adds its changes to the staged one instead. */
+function replacesConfig(step: Step): boolean {
+  const { sends, isOnlyShown } = traitsOf(step);
+  return (
+    kindOf(step).sendsConfig !== undefined && step.impact !== 'upgrade' && isOnlyShown !== true && sends?.length !== 0
+  );
 }
 
 /**

@@ -3,13 +3,12 @@ import { optional } from '../../../base/record.ts';
 import { occasionsOf, type Occasion } from '../../../reference/rules/rule-entry.ts';
 import { predictsFailure, RULES } from '../../../reference/rules/rules.ts';
 import { fileFindings } from '../../../render/configured.ts';
-import { isAccepted, markAccepted, acceptanceHint } from '../../../spec/accept.ts';
+import { isAccepted, markAccepted } from '../../../spec/accept.ts';
 import type { Finding } from '../../../spec/finding.ts';
 import type { PlanInput } from '../step/draft.ts';
 import { traitsOf } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
 import type { Traits } from '../step/traits.ts';
-import type { Violation } from './invariants.ts';
 import type { Plan } from './plan.ts';
 import { awaitingPremises, premiseOf } from './premises.ts';
 import { CLOCKS_APART } from '../../../observe/discovery/connect.ts';
@@ -105,22 +104,4 @@ function isSameSubject(one: Finding, other: Finding): boolean {
 function withoutStop(finding: Finding): Finding {
   const { stops: _, ...rest } = finding;
   return rest;
-}
-
-/** The certain failures among these steps, as one violation. No consent lifts it: only `accept` in the file does. */
-export function predictedFailures({ findings }: Plan, steps: readonly Step[]): readonly Violation[] {
-  const failures = findings.filter(({ stops }) => steps.some(({ id }) => stops?.includes(id)));
-  const [step] = failures.flatMap(({ stops = [] }) => stops);
-  if (step === undefined) return [];
-  const messages = new Set(failures.map(({ message }) => message));
-  const hints = new Set(failures.flatMap(({ hint }) => hint ?? []));
-  const lead = failures.some(({ rule }) => predictsFailure(RULES.get(rule))) ? 'a step would fail' : 'a step is unsafe';
-  return [
-    {
-      invariant: 'predicted-failure',
-      step,
-      message: `${lead}: ${[...messages].join('; ')}`,
-      hint: [...hints, acceptanceHint(failures)].join(' '),
-    },
-  ];
 }

@@ -114,6 +114,15 @@ export function ancestorsOf(steps: readonly Step[]): ReadonlyMap<string, Readonl
   return known;
 }
 
+/** True if the plan boots the step's node before the step begins, which ends what the node has staged or installed for its next boot. */
+export function followsReboot(step: Step, steps: readonly Step[]): boolean {
+  const boots = steps.filter(({ node, impact }) => node === step.node && BOOTING.has(impact));
+  const earlier = boots.length === 0 ? undefined : ancestorsOf(steps).get(step.id);
+  return boots.some(({ id }) => earlier?.has(id));
+}
+
+const BOOTING: ReadonlySet<Step['impact']> = new Set(['reboot', 'resize', 'upgrade', 'reinstall']);
+
 /** All disruptive steps of one node, and the steps that must follow until the node counts as back. */
 interface NodeDisruption {
   readonly node: string;

@@ -53,8 +53,14 @@ export interface LeftStep {
   readonly confirm: readonly string[];
 }
 
+/** True if a step is certain to fail or be refused, now or when its window opens. */
+export function isStopped({ findings }: Plan): boolean {
+  return findings.some(({ stops }) => stops !== undefined);
+}
+
 /** True if the plan has no steps and no pending differences, as after a successful run. */
 export function isEmpty(plan: Plan): boolean {
+  if (isStopped(plan)) return false;
   return plan.steps.length === 0 && (plan.held ?? plan.left) === undefined && pendingDifferences(plan).length === 0;
 }
 

@@ -13,7 +13,7 @@ import type { Traits } from '../step/traits.ts';
 import { holdDisruptions, withoutPostponed } from './held-steps.ts';
 import { consentsOf, type InvariantInput, countsTowardDisruptionLimit, isOnlyVoter } from './invariants.ts';
 import { withoutPrecautions, type LeftStep, type Plan } from './plan.ts';
-import { predictedFailures } from './consequences.ts';
+import { refusalOfSteps } from './refusal.ts';
 import { awaitedOwner } from './version-owners.ts';
 import { activityText } from '../../../kubernetes/version-owners.ts';
 
@@ -80,7 +80,7 @@ export function unattendedSubplan(whole: Plan, input: UnattendedInput): Plan {
   }
   const stepsOfLeft = (): readonly Step[] => [...left.values()].map(({ step }) => step);
   const due = withoutPostponed(plan.steps, stepsOfLeft());
-  const [failure] = predictedFailures(plan, due);
+  const failure = refusalOfSteps(plan, due);
   if (failure !== undefined)
     for (const step of due.filter((one) => traitsOf(one).cleansUp !== true))
       left.set(step.id, { step, to: 'person', why: failure.message, confirm: [] });

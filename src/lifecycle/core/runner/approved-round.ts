@@ -4,6 +4,7 @@ import { optional } from '../../../base/record.ts';
 import { consentToken, type Consent } from '../consent/consent.ts';
 import { firstRefusal } from '../plan/invariants.ts';
 import { whyPlanIsStale, withoutSteps, type Plan } from '../plan/plan.ts';
+import { refusalOf } from '../plan/refusal.ts';
 import { traitsOf, kindOf } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
 import type { Operation, Reading, Run, RunRequest } from './operation.ts';
@@ -109,6 +110,11 @@ async function promptForConsents(session: Session, consents: readonly Consent[])
 async function admit(session: Session, reading: Reading, isRepeated: boolean): Promise<readonly Step[]> {
   const { request, approval } = session;
   const { plan, input, note } = reading;
+  const refusal = refusalOf(plan);
+  if (refusal !== undefined) {
+    request.onPlan?.(plan, note, input.observation);
+    throw new IchorError('refused', refusal.message, optional('hint', refusal.hint));
+  }
   if (approval === undefined) refuseStaleSavedPlan(session, plan);
   if (plan.steps.length === 0) return [];
   const { unapproved, undoing } = approval?.excessOf(reading) ?? { unapproved: plan.steps, undoing: [] };

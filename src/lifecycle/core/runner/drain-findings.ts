@@ -22,7 +22,7 @@ import { isDisruption } from '../plan/invariants.ts';
 import type { Plan } from '../plan/plan.ts';
 import { uncordon } from '../precautions/uncordon.ts';
 import type { StepTools } from '../step/step-context.ts';
-import { kindOf, traitsOf } from '../step/step-kind.ts';
+import { traitsOf } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
 import { wipedDataWithoutApi } from './data-without-api.ts';
 import { lostDataFindings } from './lost-claims.ts';
@@ -74,7 +74,6 @@ export async function withDrainFindings(
   const takesDown = nodes.length > 0 || wiping.some((step) => traitsOf(step).takesVolumeDown);
   const isGated = takesDown && hasOtherNodes(observation);
   const storage = isGated ? await storageFindings(session.objects, tools.confirmed, signal) : [];
-  const bound = plan.steps.flatMap((step) => kindOf(step).workloadFindings?.(step, load, tools.confirmed) ?? []);
   const lost = lostDataFindings({ wiping, deleting }, load, observation);
   return {
     ...plan,
@@ -86,7 +85,6 @@ export async function withDrainFindings(
       ...storage,
       ...findings,
       ...lost,
-      ...bound,
     ],
   };
 }

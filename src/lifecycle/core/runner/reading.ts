@@ -1,7 +1,6 @@
 /** Builds an operation's plan without changing anything: observes and identifies machines, refuses conflicts, plans, and matches consents. */
 import { recipesOf } from '../../../addons/recipes.ts';
 import { IchorError } from '../../../base/errors.ts';
-import { optional } from '../../../base/record.ts';
 import { shellWord } from '../../../base/shell-word.ts';
 import { factoryHost } from '../../../images/node-image.ts';
 import { STORAGE_GATES } from '../../../kubernetes/gates/storage.ts';
@@ -12,7 +11,6 @@ import { identify } from '../../../observe/inventory/inventory.ts';
 import { toPublished } from '../../../observe/inventory/published.ts';
 import { machineNamed, specOfUnlisted, unlistedMachines } from '../../../observe/inventory/unlisted.ts';
 import { ALL_FACTS } from '../../../observe/observer/node-facts.ts';
-import { byRule } from '../../../reference/rules/rules.ts';
 import type { Finding } from '../../../spec/finding.ts';
 import type { Cluster } from '../../../spec/model.ts';
 import { confirmText, consentToken } from '../consent/consent.ts';
@@ -35,12 +33,16 @@ import type { Step } from '../step/step.ts';
 import { operationGuard, type BundleGuard } from './bundle-guard.ts';
 import { withDrainFindings } from './drain-findings.ts';
 import type { Operation, Reading, RunDeps } from './operation.ts';
-import { predictedFailures, withConsequences } from '../plan/consequences.ts';
+import { withConsequences } from '../plan/consequences.ts';
+import { emptiedIfRefused, withViolations, wouldBeRefused } from '../plan/refusal.ts';
+import { withObstacles } from './obstacles.ts';
 import { VERSION_CONTROLLERS } from '../../../kubernetes/version-owners.ts';
 import { readChainFindings } from './chain-findings.ts';
 
-interface ReadOptions {
+export interface ReadOptions {
   readonly bundleGuard?: BundleGuard | undefined;
+  /** The plan only measures drift, so it keeps its steps even if no run could take them. */
+  readonly isForDrift?: boolean;
   /** Gets the events `observed` and `plan`. */
   readonly emit?: RunDeps['emit'];
 }
@@ -49,7 +51,7 @@ export async function readOperation<Facts>(
   deps: RunDeps,
   operation: Operation<Facts>,
   signal: AbortSignal,
-  { bundleGuard = operationGuard(deps, operation), emit = deps.emit }: ReadOptions = {},
+  { bundleGuard = operationGuard(deps, operation), emit = deps.emit, isForDrift = false }: ReadOptions = {},
 ): Promise<Reading<Facts>> {
   const input = await readPlanInput(deps, operation, signal);
   const { observation } = input;
@@ -60,13 +62,22 @@ export async function readOperation<Facts>(
   const facts = (await operation.read?.(deps, input, signal)) as Facts;
   const reviewed = bundleGuard.review(operation.plan(input, facts), observation);
   // Only operations that apply the file stop for its warnings. A restore, rollback or shutdown must work in an emergency.
-  const whole = withConsequences(reviewed, input, { canStop: operation.converges === true });
+  const canStop = operation.converges === true;
+  const mayRefuse = canStop && !isForDrift;
+  const whole = withConsequences(reviewed, input, { canStop });
   const allowed = operation.isUnattended ? unattendedSubplan(whole, input) : whole;
-  const drafted = withConsents(withPrecautions(allowed, input, deps.tools.probes), input, deps.consents);
+  const asked = mayRefuse ? await withObstacles(deps.tools, { plan: allowed, observation }, signal) : allowed;
+  const complete = withConsents(withPrecautions(asked, input, deps.tools.probes), input, deps.consents);
+  const drafted = mayRefuse ? withoutRefusedWork(complete, input) : complete;
   const findings = [...drafted.findings, ...((await operation.readFindings?.(deps, drafted, signal)) ?? [])];
   const plan = await withDrainFindings(deps.tools, { observation, plan: { ...drafted, findings } }, signal);
   emit({ kind: 'plan', plan });
   return { input, facts, plan, note: operation.note?.(input, facts) };
+}
+
+/** Empties the plan if one of its findings, or an invariant, refuses its run. */
+export function withoutRefusedWork(plan: Plan, input: PlanInput): Plan {
+  return emptiedIfRefused(withViolations(plan, toInvariantInput(input)));
 }
 
 /** Observes all nodes, whichever the plan targets, and any unlisted etcd members, which also count towards quorum. */
@@ -175,7 +186,7 @@ function toInvariantInput(input: PlanInput): InvariantInput {
 
 /** The invariants that these steps would violate. */
 export function violationsIn({ input, plan }: Reading, steps: readonly Step[]): readonly Violation[] {
-  return [...predictedFailures(plan, steps), ...violationsOf(steps, toInvariantInput(input), plan.consents)];
+  return violationsOf(steps, toInvariantInput(input), plan.consents);
 }
 
 /** Adds findings to a dry run's plan that explain why a real run would be refused or would wait. */
@@ -193,9 +204,4 @@ export function withRefusals(reading: Reading): Plan {
       message: `this would wait: ${one.message}`,
     }));
   return { ...plan, findings: [...plan.findings, ...(refusals.length > 0 ? refusals : waits)] };
-}
-
-function wouldBeRefused({ message, hint }: { readonly message: string; readonly hint?: string | undefined }): Finding {
-  const text = `this would be refused: ${message}`;
-  return { ...byRule('would-be-refused'), message: text, subject: message, ...optional('hint', hint) };
 }

@@ -4,7 +4,6 @@
  */
 import { IchorError, type IchorErrorCode } from '../../../base/errors.ts';
 import { optional } from '../../../base/record.ts';
-import type { ClusterLoad } from '../../../kubernetes/drain/preview.ts';
 import type { ConfigObservation, FactName, Observation } from '../../../observe/facts/observation.ts';
 import type { ConfigDifference } from '../../../observe/machine-config/diff.ts';
 import type { Finding } from '../../../spec/finding.ts';
@@ -55,6 +54,17 @@ export type Admission =
   | { readonly kind: 'go' }
   | { readonly kind: 'wait'; readonly waitingFor: string; readonly hint?: string };
 
+/** A reason to refuse a step. Without a rule of its own, it is reported as `would-be-refused`. */
+export type Obstacle = Pick<Finding, 'message' | 'hint'> & Partial<Pick<Finding, 'rule'>>;
+
+export interface ObstacleContext extends Pick<
+  StepContext,
+  'cluster' | 'reach' | 'kubernetes' | 'confirmed' | 'observation' | 'signal'
+> {
+  /** All steps of the plan. */
+  readonly steps: readonly Step[];
+}
+
 /** The behaviour of one step kind. `S` is the type of its steps, including their arguments. */
 export interface StepDefinition<S extends Step = Step> {
   readonly kind: string;
@@ -80,8 +90,11 @@ export interface StepDefinition<S extends Step = Step> {
    * upgrade stages must survive until the boot.
    */
   readonly sendsConfig?: 'first' | 'volumes' | 'other';
-  /** Warnings about the cluster's workloads and volumes, shown with a plan that drains or wipes. */
-  workloadFindings?(step: S, load: ClusterLoad, confirmed: ReadonlySet<string>): readonly Finding[];
+  /**
+   * Why the step is certain to be refused, although the plan's other steps run first. Asked for each plan of `apply`, so it changes nothing. The
+   * action checks again, since the cluster may change meanwhile.
+   */
+  obstacles?(step: S, context: ObstacleContext): readonly Obstacle[] | Promise<readonly Obstacle[]>;
   /** An imperative sentence without full stop. */
   describe(step: S): string;
   /** The step's summary in the plan. Defaults are derived from `describe`, the impact and the traits. */

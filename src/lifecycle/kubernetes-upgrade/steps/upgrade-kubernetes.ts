@@ -16,9 +16,21 @@ import { changeNode, renderedConfig, type OpenNode } from '../../core/step/chang
 import { NO_OUTCOME, type Outcome } from '../../core/step/outcome.ts';
 import { judgeRestarts, RESTART_FACTS } from '../../core/step/restarts.ts';
 import type { StepContext } from '../../core/step/step-context.ts';
-import { defineStep, done, due, GO, pending, wait, type Admission, type Judgement } from '../../core/step/step-kind.ts';
-import type { NodeStep, Texts } from '../../core/step/step.ts';
+import {
+  defineStep,
+  done,
+  due,
+  GO,
+  pending,
+  wait,
+  type Admission,
+  type Judgement,
+  type Obstacle,
+  type ObstacleContext,
+} from '../../core/step/step-kind.ts';
+import type { NodeStep, Step, Texts } from '../../core/step/step.ts';
 import { detectDowngrade } from '../../core/step/traits.ts';
+import { optional } from '../../../base/record.ts';
 
 type ComponentStep = NodeStep<{
   part: ImageComponent;
@@ -63,6 +75,7 @@ export const upgradeKubernetes = defineStep<ComponentStep>({
     if (from === version) return `run ${names} on ${node} from ${imagesText(args)}`;
     return `${verbOf(args)} ${names} on ${node} from ${from} to ${version}`;
   },
+  obstacles: (step, context) => (step.args.isStarting === true ? [] : obstacles(step, context)),
   judge,
   action: {
     admit,
@@ -169,14 +182,30 @@ function admit(step: ComponentStep, observation: Observation): Admission {
   return skew === undefined ? GO : wait(`the new API server on ${skew.server} to start`);
 }
 
+/** Finds an older API server that none of these steps upgrades, as when `--node` leaves it out. */
+function obstacles(
+  step: ComponentStep,
+  { observation, steps }: Pick<ObstacleContext, 'observation' | 'steps'>,
+): readonly Obstacle[] {
+  const upgraded = new Set(steps.filter(upgradesApiServer).map(({ node }) => node));
+  const nodes = observation.nodes.filter(({ node }) => !upgraded.has(node));
+  const skew = findSkew(step, { ...observation, nodes }, 'wantedImage');
+  if (skew === undefined) return [];
+  return [
+    {
+      message: `${skew.part} on ${step.node} cannot be upgraded to ${skew.version} yet: the API server on ${skew.server} is older, and no component may be newer than an API server`,
+      hint: 'Run the upgrade on all control planes: without `--node`, the API servers go first.',
+    },
+  ];
+}
+
+function upgradesApiServer(step: Step): boolean {
+  return upgradeKubernetes.among([step]).some(({ args }) => partsOf(args).includes('kube-apiserver'));
+}
+
 async function run(step: ComponentStep, context: StepContext, node: OpenNode): Promise<void> {
-  const skew = findSkew(step, context.observation, 'wantedImage');
-  if (skew !== undefined)
-    throw new IchorError(
-      'refused',
-      `${skew.part} on ${step.node} cannot be upgraded to ${skew.version} yet: the API server on ${skew.server} is older, and no component may be newer than an API server`,
-      { hint: 'Run the upgrade on all control planes: without `--node`, the API servers go first.' },
-    );
+  const [skew] = obstacles(step, { observation: context.observation, steps: [] });
+  if (skew !== undefined) throw new IchorError('refused', skew.message, optional('hint', skew.hint));
   let wanted = renderedConfig(context, node.name);
   const lastImages = kubernetesImages(wanted.config);
   for (const { part, image } of targetsOf(step.args)) wanted = withImage(wanted, lastImages.get(part) ?? image, image);

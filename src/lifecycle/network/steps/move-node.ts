@@ -35,7 +35,7 @@ import {
 import { drainAndReboot } from '../../core/step/node-power.ts';
 import { readRunningConfig, TRY_MS } from '../../core/step/send-config.ts';
 import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts';
-import { defineStep, done, due, pending, type Judgement } from '../../core/step/step-kind.ts';
+import { defineStep, done, due, pending, type Judgement, type Obstacle, type ObstacleContext } from '../../core/step/step-kind.ts';
 import type { ConfigChanges, NodeStep } from '../../core/step/step.ts';
 import { handoverConfig, hasEtcdPeers, isAnnounced, nextBootConfig } from '../hand-over.ts';
 import { dropPlatformAddress } from '../platform-address.ts';
@@ -72,6 +72,7 @@ export const moveNode = defineStep<MoveStep>({
     does: ['drain', `move from ${step.args.from} to ${step.args.to || FROM_DHCP}`, 'reboot'],
   }),
   describe: (step) => `move ${step.node} from ${step.args.from} to ${step.args.to || FROM_DHCP}, with a reboot`,
+  obstacles,
   judge,
   action: {
     settleMs: 10_000,
@@ -230,7 +231,8 @@ async function run(step: MoveStep, context: StepContext, node: OpenNode): Promis
       : addressesOf(seen)?.includes(to) !== true;
   if (isAhead) {
     const lead = async (): Promise<ActionOutcome | undefined> => {
-      if (to !== '') await refuseAddressInUse(to, context);
+      const [taken] = await obstacles(step, context);
+      if (taken !== undefined) throw new IchorError('refused', taken.message, { hint: `Nothing was changed. ${taken.hint}` });
       const clearing = await context.clearNode();
       if (clearing.kind === 'retry') return clearing;
       // If an earlier move was not followed by a reboot, the pods still use the address from before that move.
@@ -278,11 +280,17 @@ async function keepHandover(
   return keepTriedConfig(name, context, nodeNameOf(seen), base);
 }
 
-/** Refuses an address that is in use. A refused connection also proves that a machine has it. */
-async function refuseAddressInUse(address: string, { reach, signal }: StepContext): Promise<void> {
-  const state = await reach.portState(address, TALOS_API_PORT, signal);
-  if (state !== 'open' && state !== 'refused') return;
-  throw new IchorError('refused', `another machine has the address ${address}`, {
-    hint: 'Nothing was changed. Set a free address in the cluster file, or give the other machine a different address.',
-  });
+/** Finds a machine that has the new address. A refused connection also proves that one has it. */
+async function obstacles({ node, args: { to } }: MoveStep, context: Omit<ObstacleContext, 'steps'>): Promise<readonly Obstacle[]> {
+  const { observation, reach, signal } = context;
+  const seen = nodeIn(observation, node);
+  if (to === '' || seen === undefined || addressesOf(seen)?.includes(to) === true) return [];
+  const state = await reach.portState(to, TALOS_API_PORT, signal);
+  if (state !== 'open' && state !== 'refused') return [];
+  return [
+    {
+      message: `another machine has the address ${to}, to which ${node} would move`,
+      hint: 'Set a free address in the cluster file, or give the other machine a different address.',
+    },
+  ];
 }

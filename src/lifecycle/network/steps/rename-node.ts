@@ -5,7 +5,6 @@
 import { IchorError } from '../../../base/errors.ts';
 import { optional } from '../../../base/record.ts';
 import { readLoad } from '../../../kubernetes/drain/load.ts';
-import type { ClusterLoad } from '../../../kubernetes/drain/preview.ts';
 import type { KubernetesSession } from '../../../kubernetes/port.ts';
 import { inheritNode } from '../../../kubernetes/renamed-node.ts';
 import { hasRebooted } from '../../../observe/facts/boot-id.ts';
@@ -34,7 +33,7 @@ import {
 } from '../../core/step/node-back.ts';
 import { drainAndReboot } from '../../core/step/node-power.ts';
 import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts';
-import { defineStep, done, due, pending, type Judgement } from '../../core/step/step-kind.ts';
+import { defineStep, done, due, pending, type Judgement, type ObstacleContext } from '../../core/step/step-kind.ts';
 import type { ConfigChanges, NodeStep } from '../../core/step/step.ts';
 import { completesControlPlane } from '../../core/step/later-rounds.ts';
 import { boundToName } from '../bound-to-name.ts';
@@ -50,7 +49,7 @@ export const renameNode = defineStep<RenameStep>({
   deadlineMs: 60 * 60_000,
   sendsConfig: 'other',
   traits: ({ args }) => ({ sends: args.places, affectsTraffic: true }),
-  workloadFindings: boundFindings,
+  obstacles,
   outcome: ({ node, impact, args }) => ({
     goal: `rename ${args.from} to ${node}`,
     does: impact === 'live' ? [`delete the old Node ${args.from}`] : ['drain', `rename from ${args.from}`, 'reboot'],
@@ -166,7 +165,7 @@ async function run(step: RenameStep, context: StepContext, node: OpenNode): Prom
   if (seen === undefined || session === undefined) return { kind: 'retry', why: 'the Kubernetes API' };
   const from = step.args.from;
   if (valueOf(seen.facts.identity)?.hostname === node.name) return takeOver(from, context, session, node.name);
-  const [bound] = boundFindings(step, await readLoad(session, { signal: context.signal }), context.confirmed);
+  const [bound] = await obstacles(step, context);
   if (bound !== undefined) throw new IchorError('refused', bound.message, optional('hint', bound.hint));
   await storeForBoot(step, context, node);
   return drainAndReboot(node, context);
@@ -191,6 +190,9 @@ async function takeOver(
   return { kind: 'accepted' };
 }
 
-function boundFindings(step: RenameStep, load: ClusterLoad, confirmed: ReadonlySet<string>): readonly Finding[] {
-  return step.impact === 'live' ? [] : boundToName({ from: step.args.from, to: step.node }, load, confirmed);
+async function obstacles(step: RenameStep, context: Omit<ObstacleContext, 'steps'>): Promise<readonly Finding[]> {
+  const { kubernetes, confirmed, signal } = context;
+  const session = kubernetes?.();
+  if (step.impact === 'live' || session === undefined) return [];
+  return boundToName({ from: step.args.from, to: step.node }, await readLoad(session, { signal }), confirmed);
 }

@@ -41,7 +41,7 @@ import {
 import type { ConfigChanges, NodeStep, Texts } from '../../core/step/step.ts';
 import { detectDowngrade } from '../../core/step/traits.ts';
 import { withInstallerRecorded, recordUpgradedFrom } from '../record-installer.ts';
-import { isInstalledForNextBoot, pullInstaller, runInstaller } from '../run-installer.ts';
+import { isInstalledForNextBoot, otherImageObstacles, pullInstaller, runInstaller } from '../run-installer.ts';
 import { isCustomInstaller } from '../../../images/same-installer.ts';
 import { bypassedDefault, nextBootText } from '../../../observe/facts/boot-entries.ts';
 import { refuseBypassedDefault } from '../last-good-image.ts';
@@ -124,6 +124,7 @@ export const upgrade = defineStep<UpgradeStep>({
   }),
   outcome,
   describe,
+  obstacles: (step, context) => otherImageObstacles(step, step.args.installer, context),
   judge,
   action: {
     // The node inspects the image and queries every etcd member before it starts.

@@ -24,7 +24,7 @@ import { readVolumes } from '../../../observe/facts/volumes.ts';
 import { readyWait } from '../../../observe/facts/node-state.ts';
 import { hasRebooted } from '../../../observe/facts/boot-id.ts';
 import { checkRecovered, cameUpWithoutConfig } from '../../core/step/node-back.ts';
-import { defineStep, done, due, GO, pending, wait, type Admission, type Judgement } from '../../core/step/step-kind.ts';
+import { defineStep, done, due, GO, pending, wait, type Admission, type Judgement, type Obstacle } from '../../core/step/step-kind.ts';
 import { admitWithVoters } from '../../core/step/admit-voters.ts';
 import { wantedIn, whyNotAsDeclared, type VolumeArguments } from '../volume-needs.ts';
 import { judgeVolume } from './volume-ready.ts';
@@ -47,7 +47,7 @@ export type RemakeStep = NodeStep<
       /** The file does not declare the volume any more. */
       isLeft?: true;
       keepsNode?: true;
-      /** Why the step is shown in the plan but refuses to run. */
+      /** Why the step refuses to run. */
       blockedBy?: string;
     }
 >;
@@ -65,6 +65,7 @@ export const remakeVolume = defineStep<RemakeStep>({
     step.args.isLeft === true
       ? `drop the partition of ${step.args.volume} on ${step.node}`
       : `erase and recreate ${step.args.volume} on ${step.node}`,
+  obstacles,
   judge: (step, observation) => refusal(step) ?? judgeRecreated(step, nodeIn(observation, step.node)),
   action: {
     admit: (step, observation) => admitOn(step, nodeIn(observation, step.node)),
@@ -83,6 +84,7 @@ export const relayoutNode = defineStep<RemakeStep>({
   traits: (step) => ({ ...traitsOfRemake(step), makesVolumes: true }),
   outcome,
   describe: (step) => `erase and recreate EPHEMERAL on ${step.node}`,
+  obstacles,
   judge: (step, observation, before) =>
     refusal(step) ?? judgeNodeRecovered(step, nodeIn(observation, step.node), before),
   action: {
@@ -103,17 +105,16 @@ function traitsOfRemake({ args }: RemakeStep): Traits {
     : { ...common, isOnlyShown: true, takesNodeDown: false };
 }
 
-/** Returns the failure for a blocked step, with the manual commands as its hint. */
+/** Why the step is blocked, with the manual commands as the hint. */
+function obstacles({ node, args: { volume, blockedBy, procedure } }: RemakeStep): readonly Obstacle[] {
+  if (blockedBy === undefined) return [];
+  const message = `${volume} on ${node} is not recreated: ${blockedBy}`;
+  return [{ message, ...(procedure.length > 0 && { hint: `By hand: ${procedure.join(' · ')}` }) }];
+}
+
 function refusal(step: RemakeStep): Judgement | undefined {
-  const why = step.args.blockedBy;
-  if (typeof why !== 'string') return undefined;
-  const commands = step.args.procedure;
-  return {
-    kind: 'failed',
-    code: 'refused',
-    message: `${step.args.volume} on ${step.node} is not recreated: ${why}`,
-    ...(commands.length === 0 ? {} : { hint: `By hand: ${commands.join(' · ')}` }),
-  };
+  const [obstacle] = obstacles(step);
+  return obstacle && { kind: 'failed', code: 'refused', ...obstacle };
 }
 
 function judgeRecreated(step: RemakeStep, node: NodeObservation | undefined): Judgement {

@@ -1,0 +1,66 @@
+/** A plan with a step that is certain to fail or be refused has no steps: its findings say why, and its run ends before any change. */
+import { optional } from '../../../base/record.ts';
+import { byRule, predictsFailure, RULES } from '../../../reference/rules/rules.ts';
+import { acceptanceHint } from '../../../spec/accept.ts';
+import type { Finding } from '../../../spec/finding.ts';
+import type { Step } from '../step/step.ts';
+import { violationsOf, type InvariantInput } from './invariants.ts';
+import type { Plan } from './plan.ts';
+
+export interface Refusal {
+  readonly message: string;
+  readonly hint?: string | undefined;
+}
+
+/** Why the plan's run is refused whatever the user confirms. A step that a window holds, or that an unattended run leaves, refuses no run yet. */
+export function refusalOf({ findings, held = [], left = [] }: Plan): Refusal | undefined {
+  const later = new Set([...held, ...left].map(({ step }) => step.id));
+  return refusalFor(findings.filter(({ stops = [] }) => stops.some((id) => !later.has(id))));
+}
+
+/** Why a run of just these steps is refused. */
+export function refusalOfSteps({ findings }: Plan, steps: readonly Step[]): Refusal | undefined {
+  return refusalFor(findings.filter(({ stops }) => steps.some(({ id }) => stops?.includes(id))));
+}
+
+function refusalFor(failures: readonly Finding[]): Refusal | undefined {
+  if (failures.length === 0) return undefined;
+  const isPlain = ({ rule }: Finding): boolean => rule === 'would-be-refused';
+  const messages = new Set(failures.map((one) => (isPlain(one) ? one.subject : one.message)));
+  const hints = new Set([...failures.map(({ hint }) => hint), acceptanceHint(failures)].filter(Boolean));
+  const lead = failures.some(({ rule }) => predictsFailure(RULES.get(rule))) ? 'a step would fail' : 'a step is unsafe';
+  return {
+    message: `${failures.every(isPlain) ? '' : `${lead}: `}${[...messages].join('; ')}`,
+    hint: [...hints].join(' ') || undefined,
+  };
+}
+
+export function wouldBeRefused({ message, hint }: Refusal): Finding {
+  const text = `this would be refused: ${message}`;
+  return { ...byRule('would-be-refused'), message: text, subject: message, ...optional('hint', hint) };
+}
+
+/** Adds a finding for each invariant that the steps violate and that no consent lifts. */
+export function withViolations(plan: Plan, input: InvariantInput): Plan {
+  const found = violationsOf(plan.steps, input)
+    .filter(({ consent }) => consent === undefined)
+    .map((one) => ({ ...wouldBeRefused(one), stops: [one.step] }));
+  return withStops(plan, found);
+}
+
+/** Adds findings that stop steps. Those with the same message become one. */
+export function withStops(plan: Plan, found: readonly Finding[]): Plan {
+  const merged = new Map<string, Finding>();
+  for (const one of found) {
+    const known = merged.get(one.message);
+    merged.set(one.message, { ...(known ?? one), stops: [...(known?.stops ?? []), ...(one.stops ?? [])] });
+  }
+  return merged.size === 0 ? plan : { ...plan, findings: [...plan.findings, ...merged.values()] };
+}
+
+/** Removes all work from a plan whose run is refused, so that it announces nothing that will not happen. */
+export function emptiedIfRefused(plan: Plan): Plan {
+  if (refusalOf(plan) === undefined) return plan;
+  const { held: _, left: __, consents: ___, path: ____, ...rest } = plan;
+  return { ...rest, steps: [], estimateMs: 0 };
+}
