@@ -26,6 +26,7 @@ test('a run, status and the doctor say that one member is cut off', async () => 
     ingress: [{ subnet: '192.0.2.0/24' }],
   };
   lab.edit((file) => Object.assign(file.nodes['cp-3'] ?? {}, { patches: [closedPort] }));
+  lab.edit((file) => Object.assign(file, { accept: [{ rule: 'firewall-closes-port', reason: 'to cut it off' }] }));
 
   const run = lab.start('apply --yes');
   await run.says(/cut off; cp-1 and cp-2 have quorum/);

@@ -39,6 +39,7 @@ network: { subnet: 10.0.4.0/24, gateway: ${gateway}, nameservers: [${nameserver}
 nodes:
 ${nodes.join('\n')}
 patches: [${patches.join(', ')}]
+accept: [{ rule: firewall-closes-port, reason: the trial is to decide }]
 `;
   return operatorWorld({ text, path: 'cluster.yaml' }, options);
 }

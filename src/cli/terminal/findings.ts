@@ -15,6 +15,10 @@ export function mergeAcrossNodes(findings: readonly Finding[]): readonly Finding
   const groups = new Map<unknown, { readonly first: Finding; readonly others: string[] }>();
   for (const finding of findings) {
     const { severity, rule, message, hint, node = '' } = finding;
+    // A message that names several nodes comes once for each of them.
+    const isSame = (other: Finding): boolean =>
+      other.message === message && other.accepted === finding.accepted && other.where?.line === finding.where?.line;
+    if (message.includes(`\`${node}\``) && findings.find(isSame) !== finding) continue;
     const key =
       severity === 'error' || node === ''
         ? finding
@@ -72,7 +76,8 @@ function renderFinding(finding: Finding, colours: Colours): string {
   if (finding.frame !== undefined) lines.push(indent(finding.frame.trimEnd()));
   if (finding.hint !== undefined) lines.push(`  ${colours.bold('hint')}: ${finding.hint}`);
   if (finding.accepted !== undefined) lines.push(`  ${colours.bold('accepted')}: ${finding.accepted}`);
-  if (finding.stops !== undefined) lines.push(`  ${colours.red('This stops the run.')} ${acceptanceHint([finding])}`.trimEnd());
+  if (finding.stops !== undefined)
+    lines.push(`  ${colours.red('This stops the run.')} ${acceptanceHint([finding])}`.trimEnd());
   return `${lines.join('\n')}\n`;
 }
 

@@ -58,7 +58,7 @@ import {
   planManifestSync,
 } from '../kubernetes-upgrade/index.ts';
 import { blockedJoinFindings, planFormerRoles, takeoverFindings } from '../membership/index.ts';
-import { planMetaWrites, planMoveEndings, planMoves, planNetworkChanges, planRenames } from '../network/index.ts';
+import { closedPortStops, planMetaWrites, planMoveEndings, planMoves, planNetworkChanges, planRenames } from '../network/index.ts';
 import { planPowerForInstalls } from '../power/index.ts';
 import {
   etcdRollbackFindings,
@@ -131,6 +131,7 @@ const PASSES: readonly Pass[] = [
   forEachNode(noTimeFindings),
   ciliumKernelFindings,
   cniLinkFindings,
+  closedPortStops,
   requestConsentOfLaterStages,
   (draft, { path }) => path && requestConsentOfOwners(draft),
   versionOwnerFindings,

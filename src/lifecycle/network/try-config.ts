@@ -21,6 +21,7 @@ import { missingAddressesAndRoutes } from './network-in-effect.ts';
 import { TRY_MS, tryConfig } from '../core/step/send-config.ts';
 import { withGatewaysPreferred } from './shadowed-gateway.ts';
 import type { ActionOutcome, StepContext } from '../core/step/step-context.ts';
+import { isFirewallDocument } from '../../talos/effective/firewall.ts';
 
 /**
  * Keeps the try-mode config if the node works with it. `nodeName` is the Kubernetes Node name; without it, the kubelet check is skipped. With
@@ -153,7 +154,7 @@ async function closesApiServer(
   if (reached?.kind !== 'secure' || reached.via !== undefined) return false;
   if (!controlPlanes(context.cluster).some((node) => node.name === name)) return false;
   const changes = settingDifferences(persistent?.text ?? '', active.text);
-  if (!changes.some(({ document }) => /^Network(Rule|DefaultAction)Config\b/.test(document))) return false;
+  if (!changes.some(({ document }) => isFirewallDocument(document))) return false;
   return (await context.reach.portState(reached.address, KUBERNETES_API_PORT, context.signal)) === 'filtered';
 }
 

@@ -46,6 +46,8 @@ import { isStagedByOthers } from '../machine-config/staged-mark.ts';
 import { unwantedStored } from '../machine-config/unwanted-stored.ts';
 import type { WantedConfig } from '../machine-config/wanted-config.ts';
 import { optional } from '../../base/record.ts';
+import { effectiveConfig } from '../../talos/effective/effective-config.ts';
+import { isFirewallDocument } from '../../talos/effective/firewall.ts';
 
 export interface ConfigReading {
   /** The node's addresses with prefix lengths. Called only if etcd's subnets differ. */
@@ -140,6 +142,9 @@ async function compareNodeConfigs(
     differences: running === active ? found : annotateRewritten(found, active, digest),
     ...parts,
     ...(running === active ? {} : { isRewritten: true }),
+    ...(found.some(({ document }) => isFirewallDocument(document)) && {
+      firewall: effectiveConfig(configValues(running) ?? []).firewall,
+    }),
     ...(await compareStagedConfig(nodeConfigs, { wanted: whole, running, digest, talos, links: readLinks })),
     ...(wanted.imageNeeds === undefined
       ? {}

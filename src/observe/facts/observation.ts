@@ -29,6 +29,7 @@ import type { IneffectiveSetting } from '../read-back/compare.ts';
 import type { InstallerRecord } from '../../kubernetes/installer-record.ts';
 import type { VersionOwner } from '../../kubernetes/version-owners.ts';
 import type { EarlierImage } from '../../kubernetes/upgraded-from.ts';
+import type { EffectiveFirewall } from '../../talos/effective/firewall.ts';
 
 export type Fact<T> =
   | { readonly kind: 'read'; readonly value: T; readonly source: string }
@@ -403,6 +404,8 @@ export interface ConfigObservation {
   readonly heldBackBy?: string;
   /** The config was compared in the Talos 1.14 format, and will be converted to it with its next change. */
   readonly isRewritten?: true;
+  /** The running firewall, if it differs from the spec's. */
+  readonly firewall?: EffectiveFirewall;
   /** Changes staged for the next boot that the spec does not ask for, if any. */
   readonly unwantedStored?: readonly ConfigDifference[];
   /** The config with `unwantedStored` has Ichor's mark. Without it, somebody else has staged it. */

@@ -93,7 +93,7 @@ export const NETWORK_RULES = {
   ],
   'firewall-closes-port': [
     'warning',
-    'A firewall rule blocks a port that another node needs. Established connections keep working, so the failure appears only later.',
+    'A firewall rule blocks a port that another node needs. Established connections keep working, so the failure appears only later. It stops a run that would close the port.',
     'Allow the port with a NetworkRuleConfig.',
     { breaks: ['install', 'config'] },
   ],

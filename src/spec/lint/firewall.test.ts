@@ -8,12 +8,13 @@ const TALOS = rule('talos', '50000-50001, 2379-2380, 6443');
 const KUBESPAN = '{ apiVersion: v1alpha1, kind: KubeSpanConfig, enabled: true }';
 const KUBELET = rule('kubelet', '10250');
 const VXLAN = rule('vxlan', '4789', undefined, 'udp');
+const KUBELET_CLOSED = 'the firewall of `cp-1`, `cp-2`, `cp-3`, `w-1` closes TCP port 10250 for all control planes';
 
 test.each([
   ['all that is needed', [BLOCK, TALOS, KUBELET, VXLAN], []],
-  ['no rule for the kubelet', [BLOCK, TALOS, VXLAN], ['TCP port 10250 for `cp-2`']],
-  ['the tunnel as TCP', [BLOCK, TALOS, KUBELET, rule('vxlan', '4789')], ['UDP port 4789 for `cp-2`']],
-  ['a rule alone, for others', [rule('admin', '10250', 'subnet: 10.9.0.0/24')], ['TCP port 10250 for `cp-2`']],
+  ['no rule for the kubelet', [BLOCK, TALOS, VXLAN], [KUBELET_CLOSED]],
+  ['the tunnel as TCP', [BLOCK, TALOS, KUBELET, rule('vxlan', '4789')], ['UDP port 4789 for all other nodes']],
+  ['a rule alone, for others', [rule('admin', '10250', 'subnet: 10.9.0.0/24')], [KUBELET_CLOSED]],
   ['a rule alone, for a port of its own', [rule('web', '8080', 'subnet: 10.9.0.0/24')], []],
   ['etcd for control planes only', [rule('etcd', '2379-2380', 'subnet: 10.0.4.100/30')], []],
   ['a worker left out', [rule('trustd', '50001', 'subnet: 10.0.4.0/24, except: 10.0.4.111/32')], ['50001 for `w-1`']],

@@ -2,10 +2,11 @@
  * Checks that the firewall allows the ports needed between nodes. Established connections survive a rule change, so a bad rule passes its
  * trial and breaks the cluster days later.
  */
+import { groupBy } from '../../base/node-names.ts';
 import { isAtLeastMinor } from '../../catalog/version.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { EffectiveConfig } from '../../talos/effective/effective-config.ts';
-import type { FirewallRule } from '../../talos/effective/firewall.ts';
+import type { EffectiveFirewall, FirewallRule } from '../../talos/effective/firewall.ts';
 import type { Finding } from '../finding.ts';
 import { isInside, passesSubnetFilter } from '../ip.ts';
 import { wantedIp, type NodeSpec } from '../model.ts';
@@ -13,11 +14,11 @@ import { cniPorts } from './cni-ports.ts';
 import { documentPosition, type ConfigRule, type ConfiguredCluster } from './rule.ts';
 
 export const firewallRules: readonly ConfigRule[] = [
-  { name: 'the firewall allows the required traffic between nodes', check: (cluster) => checkEach(cluster, checkNode) },
-  { name: 'the firewall allows replies', check: (cluster) => checkEach(cluster, checkReturnTraffic) },
+  { name: 'the firewall allows the required traffic between nodes', check: checkPorts },
+  { name: 'the firewall allows replies', check: checkReplies },
 ];
 
-function checkEach(cluster: ConfiguredCluster, check: typeof checkNode): readonly Finding[] {
+function checkReplies(cluster: ConfiguredCluster): readonly Finding[] {
   // Nodes with the same rules and role would all give the same findings.
   const seen = new Set<string>();
   return cluster.nodes.flatMap((node) => {
@@ -27,7 +28,7 @@ function checkEach(cluster: ConfiguredCluster, check: typeof checkNode): readonl
     if (!firewall.blocks && firewall.rules.length === 0) return [];
     const key = JSON.stringify([node.role, firewall]);
     if (seen.has(key)) return [];
-    const findings = check(cluster, node, config);
+    const findings = checkReturnTraffic(cluster, node, config);
     if (findings.length > 0) seen.add(key);
     return findings;
   });
@@ -89,35 +90,83 @@ function requiredPorts(cluster: ConfiguredCluster, { kubeSpan, kubernetes }: Eff
   ];
 }
 
-function checkNode(cluster: ConfiguredCluster, node: NodeSpec, config: EffectiveConfig): readonly Finding[] {
-  const { firewall } = config;
-  const closed = requiredPorts(cluster, config).flatMap((need) => {
+/** A port that a node's firewall closes for nodes that need it. */
+export interface ClosedPort {
+  readonly node: NodeSpec;
+  readonly need: RequiredPort;
+  readonly peers: readonly NodeSpec[];
+  /** The port is closed for every node that needs it. */
+  readonly isForAll: boolean;
+  /** The first rule that covers the port. */
+  readonly rule: string | undefined;
+  readonly firewall: EffectiveFirewall;
+}
+
+/** The required ports that the node would close with this firewall. Default: the one of its rendered config. */
+export function closedPorts(
+  cluster: ConfiguredCluster,
+  node: NodeSpec,
+  firewall = cluster.configOf(node)?.firewall,
+): readonly ClosedPort[] {
+  const config = cluster.configOf(node);
+  if (config === undefined || firewall === undefined || (!firewall.blocks && firewall.rules.length === 0)) return [];
+  return requiredPorts(cluster, config).flatMap((need) => {
     if (need.on !== undefined && need.on !== node.role) return [];
     const rules = firewall.rules.filter((rule) => coversPort(rule, need));
-    const peer = cluster.nodes.find((other) => {
-      const ip =
-        other === node || (need.from ?? other.role) !== other.role ? undefined : sourceAddressOf(cluster, other, need);
+    const needing = cluster.nodes.filter((other) => other !== node && (need.from ?? other.role) === other.role);
+    const peers = needing.filter((other) => {
+      const ip = sourceAddressOf(cluster, other, need);
       if (ip === undefined) return false;
       // If the default action is accept, each rule drops the sources that it does not list (network/nftables_chain_config.go).
       return firewall.blocks
         ? !rules.some((rule) => allowsSource(rule, ip))
         : !rules.every((rule) => allowsSource(rule, ip));
     });
-    return peer === undefined ? [] : [{ need, peer, rule: rules[0] }];
+    if (peers.length === 0) return [];
+    return { node, need, peers, isForAll: peers.length === needing.length, rule: rules[0]?.name, firewall };
   });
-  return closed.map(({ need: { protocol, port, effectIfClosed }, peer, rule }): Finding => {
-    const where =
-      rule === undefined
-        ? documentPosition(cluster, node, { kind: 'NetworkDefaultActionConfig' }, [['ingress']])
-        : documentPosition(cluster, node, { kind: 'NetworkRuleConfig', name: rule.name }, [['ingress']]);
-    return {
-      ...byRule('firewall-closes-port'),
-      message: `the firewall of \`${node.name}\` closes ${protocol.toUpperCase()} port ${port} for \`${peer.name}\` (${wantedIp(peer)}): ${effectIfClosed}`,
-      hint: 'Open the port with a NetworkRuleConfig. Established connections keep working, so the failure appears only later.',
-      node: node.name,
-      ...(where && { where }),
-    };
+}
+
+/** A finding about the first of the nodes that share a role and a firewall, with the closed ports that it stands for. */
+export interface PortFinding {
+  readonly finding: Finding;
+  readonly ports: readonly ClosedPort[];
+}
+
+/** Each message names all nodes on which the same line of the file closes the port. */
+export function closedPortFindings(cluster: ConfiguredCluster, closed: readonly ClosedPort[]): readonly PortFinding[] {
+  const placed = closed.map((one) => ({ ...one, one, where: positionOf(cluster, one) }));
+  const byLine = groupBy(placed, ({ need, where }) => JSON.stringify([need.protocol, need.port, where]));
+  return [...byLine.values()].flatMap((alike) => {
+    const [{ need, where }] = alike;
+    const nodes = alike.map(({ node }) => `\`${node.name}\``).join(', ');
+    const message = `the firewall of ${nodes} closes ${need.protocol.toUpperCase()} port ${need.port} for ${peersText(alike)}: ${need.effectIfClosed}`;
+    const hint =
+      'Open the port with a NetworkRuleConfig. Established connections keep working, so the failure appears only later.';
+    return [...groupBy(alike, ({ node, firewall }) => JSON.stringify([node.role, firewall])).values()].map((same) => ({
+      finding: { ...byRule('firewall-closes-port'), message, hint, node: same[0].node.name, ...(where && { where }) },
+      ports: same.map(({ one }) => one),
+    }));
   });
+}
+
+function positionOf(cluster: ConfiguredCluster, { node, rule }: ClosedPort): Finding['where'] {
+  const document =
+    rule === undefined ? { kind: 'NetworkDefaultActionConfig' } : { kind: 'NetworkRuleConfig', name: rule };
+  return documentPosition(cluster, node, document, [['ingress']]);
+}
+
+function peersText(ports: readonly [ClosedPort, ...ClosedPort[]]): string {
+  const peers = [...new Set(ports.flatMap((one) => one.peers))];
+  if (peers.length === 1 || !ports.every(({ isForAll }) => isForAll))
+    return peers.map((peer) => `\`${peer.name}\` (${wantedIp(peer)})`).join(', ');
+  const { from } = ports[0].need;
+  return from === undefined ? 'all other nodes' : `all ${from === 'worker' ? 'workers' : 'control planes'}`;
+}
+
+function checkPorts(cluster: ConfiguredCluster): readonly Finding[] {
+  const closed = cluster.nodes.flatMap((node) => closedPorts(cluster, node));
+  return closedPortFindings(cluster, closed).map(({ finding }) => finding);
 }
 
 /** The Linux range of source ports for outgoing connections. */

@@ -151,6 +151,11 @@ export function lintEachNode(cluster: Cluster, configs: ReadonlyMap<string, Effe
   return [...LINT_RULES.flatMap((rule) => rule.check(linted)), ...checkConfigs(linted, configs)];
 }
 
+/** The cluster as rules about configs see it. */
+export function withConfigs(cluster: Cluster, configOf: ConfiguredCluster['configOf']): ConfiguredCluster {
+  return { ...withParsedPatches(cluster), configOf };
+}
+
 function checkConfigs(cluster: LintedCluster, configs: ReadonlyMap<string, EffectiveConfig>): readonly Finding[] {
   const configured: ConfiguredCluster = { ...cluster, configOf: ({ name }) => configs.get(name) };
   return CONFIG_RULES.flatMap((rule) => rule.check(configured))

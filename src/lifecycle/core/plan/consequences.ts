@@ -32,14 +32,14 @@ const IS_OCCASION: Readonly<Record<Occasion, (traits: Traits, step: Step) => boo
 export function withConsequences(plan: Plan, input: Input, { canStop }: { readonly canStop: boolean }): Plan {
   const steps = [...plan.steps, ...(plan.held ?? []).map(({ step }) => step)];
   const ofFile = markAccepted(input.cluster, findingsAboutSteps({ ...plan, steps }, input));
+  // `--node` may have removed the steps that a finding is about.
+  const ofPlanner = [...plan.findings, ...(plan.accepted ?? [])].flatMap((one): readonly Finding[] => {
+    const stops = one.stops?.filter((id) => steps.some((step) => step.id === id));
+    return stops?.length === 0 ? [] : [{ ...one, ...optional('stops', stops) }];
+  });
   // The planner has seen the machine, so its finding replaces the file's.
-  const added = ofFile.filter(
-    (one) => !plan.findings.some((own) => own.severity === 'error' && isSameSubject(own, one)),
-  );
-  const all = [...plan.findings, ...(plan.accepted ?? []), ...added]
-    // `--node` may have removed the steps that a finding is about.
-    .filter(({ stops }) => stops === undefined || steps.some(({ id }) => stops.includes(id)))
-    .map((one) => (canStop && !isAccepted(one) ? one : withoutStop(one)));
+  const added = ofFile.filter((one) => !ofPlanner.some((own) => replaces(own, one)));
+  const all = [...ofPlanner, ...added].map((one) => (canStop && !isAccepted(one) ? one : withoutStop(one)));
   const wipes = steps.some((step) => traitsOf(step).destroys !== undefined);
   const isPrinted = (one: Finding): boolean => !isAccepted(one) || (wipes && predictsFailure(RULES.get(one.rule)));
   const accepted = all.filter((one) => !isPrinted(one));
@@ -97,8 +97,10 @@ function concerns({ node, addon }: Finding, occasion: Occasion, step: Step): boo
   return IS_OCCASION[occasion](traits, step);
 }
 
-function isSameSubject(one: Finding, other: Finding): boolean {
-  return one.rule === other.rule && one.node === other.node;
+function replaces(own: Finding, ofFile: Finding): boolean {
+  if (own.rule !== ofFile.rule) return false;
+  if (own.stops !== undefined && own.message === ofFile.message) return true;
+  return own.severity === 'error' && own.node === ofFile.node;
 }
 
 function withoutStop(finding: Finding): Finding {

@@ -125,10 +125,10 @@ export function factDigests(
   }));
 }
 
-/** Leaves out the fields that Ichor 0.3 did not observe, so that its saved plans stay valid. */
+/** Leaves out the fields that earlier releases did not observe, so that their saved plans stay valid. */
 function digestedValue({ facts }: NodeObservation, name: FactName): unknown {
   if (name === 'config' && facts.config.kind === 'read') {
-    const { heldBackBy: _, ...earlier } = facts.config.value;
+    const { heldBackBy: _, firewall: __, ...earlier } = facts.config.value;
     return earlier;
   }
   if (name !== 'disks') return valueOf<unknown>(facts[name] ?? unread('absent'));

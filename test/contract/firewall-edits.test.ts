@@ -1,0 +1,68 @@
+/** A run stops for a port that it would close, and for no port that is closed already. */
+import { expect, test } from 'vitest';
+import { once } from '../../src/base/once.ts';
+import { mergeAcrossNodes } from '../../src/cli/terminal/findings.ts';
+import { broughtUp, edited, FILE, line } from '../support/edited-cluster.ts';
+import { activeText, operatorWorld, type OperatorWorld } from '../support/example-world.ts';
+
+const BLOCK = '{ apiVersion: v1alpha1, kind: NetworkDefaultActionConfig, ingress: block }';
+const open = (name: string, ports: string, protocol = 'tcp'): string =>
+  `{ apiVersion: v1alpha1, kind: NetworkRuleConfig, name: ${name}, portSelector: { ports: [${ports}], protocol: ${protocol} }, ingress: [{ subnet: 10.0.4.0/24 }] }`;
+const TALOS = open('talos', '50000-50001, 6443');
+const VXLAN = open('vxlan', '4789', 'udp');
+const KUBELET = open('kubelet', '10250');
+const ACCEPT = 'accept: [{ rule: firewall-closes-port, reason: no logs }]\n';
+const file = (patches: readonly string[], nodes = ''): string => `${FILE}${nodes}patches: [${patches.join(', ')}]\n`;
+
+const WITHOUT_KUBELET = [BLOCK, TALOS, VXLAN];
+const broken = once(() => broughtUp(file(WITHOUT_KUBELET) + ACCEPT));
+
+/** The ports for which the plan is stopped. */
+async function stoppedFor(world: OperatorWorld): Promise<readonly string[]> {
+  const { findings, steps } = (await world.plan()).plan;
+  const ports = findings.flatMap(({ stops, message }) => (stops ? (/port (\d+)/.exec(message)?.[1] ?? message) : []));
+  expect(steps.length === 0).toBe(ports.length > 0);
+  return [...new Set(ports)];
+}
+
+test('an edit that closes the tunnel is sent to no node, and one warning names them all', async () => {
+  const world = await edited(file([BLOCK, TALOS, KUBELET]), { confirmed: ['interrupt:cp-1'] });
+
+  const result = await world.apply();
+
+  expect(result).toMatchObject({ exit: 4, outcomes: [], hint: expect.stringContaining('rule: firewall-closes-port') });
+  expect(mergeAcrossNodes(result.plan?.findings ?? []).map(({ message }) => message)).toEqual([
+    expect.stringMatching(/^the firewall of `cp-1`, `w-1` closes UDP port 4789 for all other nodes: [^(]*$/),
+  ]);
+});
+
+test.each<[string, string, readonly string[]]>([
+  ['a sound firewall', file([...WITHOUT_KUBELET, KUBELET]), []],
+  ['a closed port', file(WITHOUT_KUBELET), ['10250']],
+  ['a closed port that the file accepts', file(WITHOUT_KUBELET) + ACCEPT, []],
+])('%s, for a running cluster and for a new one', async (_, text, ports) => {
+  expect(await stoppedFor(await edited(text))).toEqual(ports);
+  const blank = await operatorWorld(text);
+  await blank.clock.advance(120_000);
+  expect(await stoppedFor(blank)).toEqual(ports);
+});
+
+test.each<[string, string, readonly string[]]>([
+  ['another setting', `${file(WITHOUT_KUBELET)}labels: { a: b }`, []],
+  ['another rule', file([...WITHOUT_KUBELET, open('web', '443')]), []],
+  ['another node', file(WITHOUT_KUBELET, line('w-2', 22)), []],
+  ['another closed port', file([BLOCK, TALOS]), ['4789']],
+])('a cluster that has closed a port already gets %s', async (_, text, ports) => {
+  expect(await stoppedFor(await edited(text, {}, broken))).toEqual(ports);
+});
+
+test('a rule that was added by hand keeps its port open, until the run prunes it', async () => {
+  const world = await edited(file(WITHOUT_KUBELET));
+  const config = `${await activeText(world, 'w-1')}---\n${KUBELET}\n`;
+  await world.ask('w-1', (session) => session.applyConfiguration({ config, mode: 'no-reboot' }));
+
+  expect(await stoppedFor(world)).toEqual([]);
+  expect(await stoppedFor(await operatorWorld(file(WITHOUT_KUBELET), { inside: world, prunes: true }))).toEqual([
+    '10250',
+  ]);
+});
