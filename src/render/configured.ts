@@ -2,6 +2,7 @@
  * Renders machine configs without secrets. Rules, checks and commands use them to get a setting's effective value, wherever it was set. Each
  * node's config is cached per cluster.
  */
+import { isBeyondTables } from '../catalog/versions.ts';
 import type { Finding } from '../spec/finding.ts';
 import { lintConfigs, lintEachNode } from '../spec/lint/registry.ts';
 import { loadCluster, type LoadOptions, type LoadResult } from '../spec/load.ts';
@@ -11,6 +12,8 @@ import type { EffectiveConfig } from '../talos/effective/effective-config.ts';
 import type { SecretsBundle } from '../talos/secrets-bundle.ts';
 import { createRenderer, type Renderer } from './renderer.ts';
 import { representatives } from './representatives.ts';
+import type { NodeImage } from './settings/hardware.ts';
+import { newerThanIchor } from './verify.ts';
 
 /** Like `loadCluster`, but adds the findings about the rendered configs. */
 export async function loadConfigured(options: LoadOptions): Promise<LoadResult> {
@@ -29,6 +32,14 @@ export function fileFindings(cluster: Cluster): readonly Finding[] {
   const cache = renderCacheFor(cluster);
   cache.findings ??= lintEachNode(cache.written, configsOf(cache.written));
   return cache.findings;
+}
+
+/** The settings of a node's rendered config that only its own Talos can judge, since that is newer than Ichor's tables. */
+export function newerSettingFindings(cluster: Cluster, node: NodeSpec, config: string): readonly Finding[] {
+  if (!isBeyondTables(node.talos) || configOf(cluster, node) === undefined) return [];
+  const { written } = renderCacheFor(cluster);
+  const input = { cluster: written, node, bundle: NO_SECRETS, features: samplesFor(written), image: plainImage(node) };
+  return newerThanIchor(input, config);
 }
 
 function configsOf(cluster: Cluster): ReadonlyMap<string, EffectiveConfig> {
@@ -87,12 +98,15 @@ function renderCacheFor(cluster: Cluster): RenderCache {
 }
 
 function tryRender(renderer: Renderer, node: NodeSpec): EffectiveConfig | undefined {
-  const installer = node.image.installer ?? `ghcr.io/siderolabs/installer:${node.talos}`;
   try {
-    return renderer.render(node, { installer, modules: [], sysctls: {} }).effective;
+    return renderer.render(node, plainImage(node)).effective;
   } catch {
     return undefined;
   }
+}
+
+function plainImage({ image, talos }: NodeSpec): NodeImage {
+  return { installer: image.installer ?? `ghcr.io/siderolabs/installer:${talos}`, modules: [], sysctls: {} };
 }
 
 const DUMMY_SECRET = Buffer.from('-').toString('base64');

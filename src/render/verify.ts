@@ -10,7 +10,7 @@ import { mayBeUnfilled, unfilledFinding, findUnfilledValues } from '../spec/unfi
 import type { Document } from '../talos/documents-text.ts';
 import { pathText, type ConfigFinding } from '../talos/documents/finding.ts';
 import type { ValidationMode } from '../talos/validate/rule.ts';
-import { validateWritten } from '../talos/validate/validate.ts';
+import { validateConfig, validateWritten, type Validation } from '../talos/validate/validate.ts';
 import type { RenderInput } from './layers.ts';
 import { replay, findSourceLayer, type DocumentName, type Replay } from './provenance.ts';
 import type { RenderedNode } from './renderer.ts';
@@ -21,29 +21,39 @@ export function verifyNode(input: RenderInput, rendered: RenderedNode): readonly
   const { node } = input;
   const verdict = validateWritten(rendered.trees, { talos: node.talos, mode: validationModeFor(node.platform) });
   const places = new SourceLocator(input);
-  const olderRuleWarnings = verdict.warnings.filter(({ isByOlderRules }) => isByOlderRules);
-  const toFindings = (
-    findings: readonly ConfigFinding[],
-    severity: Finding['severity'],
-    rule: RuleId,
-  ): readonly Finding[] =>
-    findings.map((finding) => ({
-      severity,
-      rule,
-      node: node.name,
-      ...messageAndHint(finding, input),
-      ...places.of(finding),
-    }));
+  const toFindings = findingsMaker(input, places);
   return [
     ...toFindings([...verdict.load, ...verdict.errors], 'error', 'talos-refuses'),
     ...toFindings(
-      verdict.warnings.filter((one) => !olderRuleWarnings.includes(one)),
+      verdict.warnings.filter(({ isByOlderRules }) => !isByOlderRules),
       'notice',
       'talos-warns',
     ),
-    ...toFindings([...olderRuleWarnings, ...verdict.notices], 'warning', 'newer-than-ichor'),
+    ...toFindings(doubtsIn(verdict), 'warning', 'newer-than-ichor'),
     ...findUnfilledPlaceholders(input, rendered, places),
   ];
+}
+
+/** What Ichor's tables object to in a config for a later Talos, whose own validation decides. `input` only has to locate the values. */
+export function newerThanIchor(input: RenderInput, config: string): readonly Finding[] {
+  const { talos, platform } = input.node;
+  const verdict = validateConfig(config, { talos, mode: validationModeFor(platform) });
+  return findingsMaker(input, new SourceLocator(input))(doubtsIn(verdict), 'warning', 'newer-than-ichor');
+}
+
+function doubtsIn({ warnings, notices }: Validation): readonly ConfigFinding[] {
+  return [...warnings.filter(({ isByOlderRules }) => isByOlderRules), ...notices];
+}
+
+function findingsMaker(input: RenderInput, places: SourceLocator) {
+  return (findings: readonly ConfigFinding[], severity: Finding['severity'], rule: RuleId): readonly Finding[] =>
+    findings.map((finding) => ({
+      severity,
+      rule,
+      node: input.node.name,
+      ...messageAndHint(finding, input),
+      ...places.of(finding),
+    }));
 }
 
 /** Runs only the placeholder check of `verifyNode`, which is very cheap if there are no placeholders. */

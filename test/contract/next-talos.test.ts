@@ -1,10 +1,13 @@
 /** Releases beyond Ichor's tables, from the edit to the empty plan. `vm-next-talos` shows the same on real nodes. */
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { once } from '../../src/base/once.ts';
+import type { Operation } from '../../src/lifecycle/core/index.ts';
+import { operations } from '../../src/lifecycle/subjects.ts';
 import { broughtUp, edited, FILE, line } from '../support/edited-cluster.ts';
 import { activeText, operatorWorld, type OperatorWorld } from '../support/example-world.ts';
 import { importRunning } from '../support/imported-life.ts';
 import { operatorShell } from '../support/operator-shell.ts';
+import { saveWorld } from '../support/saved-world.ts';
 
 const file = (talos: string, patches = '', ofPlane = ''): string =>
   `${FILE.replace('v1.12.11', talos).replace('v1.33.6', 'v1.36.3').replace('controlplane,', `controlplane, patches: [${ofPlane}],`)}${line('w-2', 22)}patches: [${patches}]\n`;
@@ -85,6 +88,40 @@ test('a volume of an unknown type is ready on one worker before the next gets it
 
   const ready = steps.find(({ kind, node }) => kind === 'volume-ready' && node === 'w-1');
   expect(steps.find(({ id }) => id === 'apply-volumes/w-2')?.waitsFor).toContain(ready?.id);
+});
+
+describe("a later patch release, and a worker's setting that Talos 1.14.1 refuses", () => {
+  const sizeless = document('RawVolumeConfig', 'name: data, provisioning: { diskSelector: { match: "!system_disk" } }');
+  const sound = FILE.replace('v1.12.11', 'v1.14.7').replace('v1.33.6', 'v1.36.3');
+  const text = `${sound.replace('worker,', `worker, patches: [${sizeless}],`)}labels: { a: b }\n`;
+  const running = once(async () => {
+    const first = await operatorWorld(sound, { inside: await operatorWorld(text) });
+    expect(await first.apply()).toMatchObject({ exit: 0 });
+    return saveWorld(first);
+  });
+
+  async function booted(): Promise<OperatorWorld> {
+    const world = await operatorWorld(text);
+    await world.clock.advance(120_000);
+    return world;
+  }
+
+  test.each<[string, () => Promise<OperatorWorld>, Operation]>([
+    ['the first apply', booted, operations.apply()],
+    ['an edit', () => edited(text, {}, running), operations.apply()],
+    [
+      'a rebuild',
+      () => edited(text, { confirmed: ['destroy:home', 'erase:cp-1', 'erase:w-1'] }, running),
+      operations.rebuildAll(),
+    ],
+  ])('%s prints the warning, and the worker refuses before any step', async (_, open, operation) => {
+    const result = await (await open()).using((opened) => opened.run(operation, {}, new AbortController().signal));
+
+    expect(result.plan?.findings.filter(({ rule }) => rule === 'newer-than-ichor')).toMatchObject([
+      { node: 'w-1', message: expect.stringContaining('by the rules of Talos v1.14.1'), where: { line: 10 } },
+    ]);
+    expect(result).toMatchObject({ exit: 4, outcomes: [], message: expect.stringMatching(/^w-1 refuses.*minSize/s) });
+  });
 });
 
 const AS_FIELD = '{ cluster: { etcd: { extraArgs: { election-timeout: "4321" } } } }';

@@ -22,6 +22,7 @@ import { keepDrained, recordInstallers } from '../talos-upgrade/index.ts';
 import { rebuildMarkOn, clearEndingNote, writeEndingNote, removeMarks, type RebuildScope } from '../teardown/index.ts';
 import { awaitEffects } from './await-effects.ts';
 import { endBeforeTransport, powersClusterOff, refusePartialMove } from './move-house.ts';
+import { validateOnNodes } from './node-validation.ts';
 import { planCluster } from './planner.ts';
 import { confirmText, consentTokens } from '../core/consent/consent.ts';
 import { noteNewCluster, withKubeconfigHint } from './new-cluster-note.ts';
@@ -106,6 +107,7 @@ async function endRebuild({ parts: deps, input, signal }: Run, { nodes, rebuilds
 
 async function perform(run: Run, begun: ReadonlySet<string> = new Set()): Promise<readonly StepOutcome[]> {
   const { parts: deps, input, steps, request, progress, signal } = run;
+  await validateOnNodes(run);
   // Record which settings come from the file before sending any, in case the run is killed.
   await deps.recordApplied?.('begun', input.observation, signal);
   await noteNewCluster(run);

@@ -2,3 +2,4 @@
 export { converge, convergeUnattended } from './converge-operation.ts';
 export { INSTALL_ONLY } from './differences.ts';
 export { planCluster } from './planner.ts';
+export { validateOnNodes } from './node-validation.ts';

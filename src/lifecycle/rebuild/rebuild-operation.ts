@@ -6,7 +6,7 @@ import { IchorError } from '../../base/errors.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { Cluster } from '../../spec/model.ts';
-import { converge } from '../apply/index.ts';
+import { converge, validateOnNodes } from '../apply/index.ts';
 import { applyConfig } from '../bring-up/index.ts';
 import { runSteps, type StepOutcome } from '../core/engine/engine.ts';
 import { planOf } from '../core/plan/finish-plan.ts';
@@ -223,6 +223,7 @@ async function perform(
       (await building.perform?.({ ...run, engine: { ...engine, tools: withSavedSecrets(engine.tools, memory) } })) ?? []
     );
   }
+  await validateOnNodes(run);
   await assertNotesWritable(run.parts.notes);
   // The installers and ISOs must exist before the first wipe.
   await request.prepare?.(planAfterWipes(input, steps, node).steps, signal);

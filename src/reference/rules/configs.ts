@@ -122,9 +122,9 @@ export const CONFIG_RULES = {
   ],
   'newer-than-ichor': [
     'warning',
-    'Ichor does not know or does not allow this setting, but the Talos release is newer than Ichor and may accept it. The dry run on the node decides.',
+    'Ichor does not know or does not allow this setting, but the Talos release is newer than Ichor and may accept it. A dry run on the node decides, before a run changes anything.',
     'Check the spelling against the documentation of that release, then accept the finding.',
-    'advice',
+    { breaks: ['install', 'config', 'volume'] },
   ],
   'patch-encrypted': [
     'error',

@@ -32,6 +32,12 @@ export const SETTING_BEHAVIOURS = [
     source: 'seen on Talos 1.14.1 from Kubernetes 1.33 to 1.34; assumed for other minors',
   },
   {
+    name: 'later-patch-validates',
+    what: "A patch release after Ichor's tables refuses what their release refuses, except in a document with settings that they do not know.",
+    mark: 'assumed',
+    source: 'such a release was not run',
+  },
+  {
     name: 'stored-config-unknown',
     what: 'After a rollback, the older Talos cannot load a stored config that has a document or key it does not know. The machine then hangs during boot, without an API.',
     mark: 'read in source',

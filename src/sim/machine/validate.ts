@@ -3,8 +3,11 @@
  * (recordings 04 and 10).
  */
 import { messageOf } from '../../base/errors.ts';
+import { minorOf } from '../../catalog/version.ts';
+import { releaseWithTables } from '../../catalog/versions.ts';
+import type { ConfigFinding } from '../../talos/documents/finding.ts';
 import { isEtcdKind } from '../../talos/etcd-documents.ts';
-import { validateConfig } from '../../talos/validate/validate.ts';
+import { validateConfig, type Validation } from '../../talos/validate/validate.ts';
 import { hasNetworkDocuments, installIsOptional, type TalosVersion } from '../versions.ts';
 import { readConfig, type ConfigFacts } from './config.ts';
 import { kubernetesImageErrors } from './kubernetes-image.ts';
@@ -33,12 +36,23 @@ export const validateConfigText: ConfigValidator = (text, context) => {
   const [load] = whole.load;
   if (load !== undefined) return { kind: 'unreadable', message: loadErrorText(text, load, context.version) };
   if (own.kind === 'invalid') return own;
-  if (whole.errors.length === 0) {
+  const errors = [...whole.errors, ...errorsOfMinor(whole, context.version.text)];
+  if (errors.length === 0) {
     const refused = kubernetesImageErrors(own.facts, context.version.text);
     return refused.length === 0 ? own : { kind: 'invalid', message: joinErrors(refused) };
   }
-  return { kind: 'invalid', message: joinErrors(whole.errors.map((finding) => finding.message)) };
+  return { kind: 'invalid', message: joinErrors(errors.map((finding) => finding.message)) };
 };
+
+/** A later patch release keeps the rules of its minor, except in a document with settings that those rules do not know. */
+function errorsOfMinor({ warnings, notices }: Validation, talos: string): readonly ConfigFinding[] {
+  const known = warnings.filter(
+    ({ isByOlderRules, document }) =>
+      isByOlderRules && !notices.some((one) => one.document?.kind === document?.kind || document === undefined),
+  );
+  if (known.length === 0 || releaseWithTables(talos).minor !== minorOf(talos)) return [];
+  return known.map((one) => ({ ...one, message: one.message.replace(/ \(by the rules of .*/, '') }));
+}
 
 const validateWithRecordedTexts: ConfigValidator = (text, context) => {
   let documents: readonly DocumentWithLine[];

@@ -22,7 +22,7 @@ import { isTalosError } from '../../../talos-api/errors.ts';
 import { confirmText, type ConsentToken } from '../../core/consent/consent.ts';
 import { changeNode, renderedConfig, specOf, type OpenNode } from '../../core/step/change-node.ts';
 import type { Outcome } from '../../core/step/outcome.ts';
-import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts';
+import type { ActionOutcome, StepContext, StepTools } from '../../core/step/step-context.ts';
 import { defineStep, done, due, GO, pending, type Admission, type Judgement } from '../../core/step/step-kind.ts';
 import type { Erasure, NodeStep, Texts } from '../../core/step/step.ts';
 import { failOnWrongMachine } from '../../core/step/wrong-machine.ts';
@@ -149,13 +149,7 @@ async function run(step: ApplyStep, context: StepContext): Promise<ActionOutcome
     step,
     context,
     async (node) => {
-      const { kubernetes = '', without = [], form, endpoint } = step.args;
-      const wanted = renderedConfig(context, node.name);
-      const whole = withKubernetesAtMost((form && configFor(form, wanted)) ?? wanted.config, kubernetes);
-      const talos = form ?? specOf(context, node.name).talos;
-      const joining = endpoint === undefined ? whole : withEndpoint(whole, endpoint, talos);
-      const own = withoutDefaults(joining, without, talos);
-      const config = step.args.rebuilds === undefined ? own : withRebuildMark(own, step.args.rebuilds);
+      const config = configToInstall(step, context);
       const identity = await assertIdentity(context, node);
       await assertLinks(context, node);
       const why = (await assertDisks(context, node, { config, identity })) ?? (await assertTime(context, node, config));
@@ -169,6 +163,24 @@ async function run(step: ApplyStep, context: StepContext): Promise<ActionOutcome
   );
 }
 
+function configToInstall({ node, args }: ApplyStep, tools: StepTools): string {
+  const { kubernetes = '', without = [], form, endpoint, rebuilds } = args;
+  const wanted = renderedConfig(tools, node);
+  const whole = withKubernetesAtMost((form && configFor(form, wanted)) ?? wanted.config, kubernetes);
+  const talos = form ?? specOf(tools, node).talos;
+  const joining = endpoint === undefined ? whole : withEndpoint(whole, endpoint, talos);
+  const own = withoutDefaults(joining, without, talos);
+  return rebuilds === undefined ? own : withRebuildMark(own, rebuilds);
+}
+
+/** Has the machine validate the config that the step will send. Rejects with Talos' error if it refuses. */
+export async function validateInstall(step: ApplyStep, tools: StepTools, node: OpenNode): Promise<void> {
+  await tools.secretsMade;
+  await assertIdentity(tools, node);
+  const config = configToInstall(step, tools);
+  await node.session.applyConfiguration({ config, mode: 'auto', dryRun: true }, node.options);
+}
+
 /** Checks the node's links before the config is sent. The planner could not check a machine that was off, or a VM that this run created. */
 async function assertLinks(context: StepContext, { name, session, options }: OpenNode): Promise<void> {
   const findings = checkLinks(context.cluster, specOf(context, name), await readLinks(session, options));
@@ -179,7 +191,7 @@ async function assertLinks(context: StepContext, { name, session, options }: Ope
 
 /** Verifies the machine's identity again, since it may have been swapped after it was found. */
 async function assertIdentity(
-  context: StepContext,
+  context: StepTools,
   { name, session, reached, options }: OpenNode,
 ): Promise<MachineIdentity> {
   const identity = await readIdentity(session, options);

@@ -2,7 +2,7 @@
 import { optional } from '../../../base/record.ts';
 import { occasionsOf, type Occasion } from '../../../reference/rules/rule-entry.ts';
 import { predictsFailure, RULES } from '../../../reference/rules/rules.ts';
-import { fileFindings } from '../../../render/configured.ts';
+import { fileFindings, newerSettingFindings } from '../../../render/configured.ts';
 import { isAccepted, markAccepted } from '../../../spec/accept.ts';
 import type { Finding } from '../../../spec/finding.ts';
 import type { PlanInput } from '../step/draft.ts';
@@ -14,7 +14,7 @@ import { awaitingPremises, premiseOf } from './premises.ts';
 import { CLOCKS_APART } from '../../../observe/discovery/connect.ts';
 import { nodeIn, type Observation } from '../../../observe/facts/observation.ts';
 
-type Input = Pick<PlanInput, 'cluster' | 'observation'>;
+type Input = Pick<PlanInput, 'cluster' | 'observation' | 'rendered'>;
 
 const IS_OCCASION: Readonly<Record<Occasion, (traits: Traits, step: Step) => boolean>> = {
   install: ({ enrollsMachine }) => enrollsMachine === true,
@@ -53,13 +53,21 @@ export function withConsequences(plan: Plan, input: Input, { canStop }: { readon
 }
 
 /** The file's findings that concern one of the steps, as warnings. A finding is left out if the observation refutes its premise. */
-export function findingsAboutSteps({ steps, path = [] }: Plan, { cluster, observation }: Input): readonly Finding[] {
+export function findingsAboutSteps(
+  { steps, path = [] }: Plan,
+  { cluster, observation, rendered }: Input,
+): readonly Finding[] {
   const relevant = steps.filter(
     (step) => !isOnSkewedNode(step, observation) && Object.values(IS_OCCASION).some((is) => is(traitsOf(step), step)),
   );
   // Linting renders every config, which an idle plan must not pay for.
   if (relevant.length === 0) return [];
-  return fileFindings(cluster).flatMap((finding): readonly Finding[] => {
+  const changed = new Set(relevant.map(({ node }) => node));
+  const newer = cluster.nodes.flatMap((node) => {
+    const config = changed.has(node.name) ? rendered.get(node.name)?.config : undefined;
+    return config === undefined ? [] : newerSettingFindings(cluster, node, config);
+  });
+  return [...fileFindings(cluster), ...newer].flatMap((finding): readonly Finding[] => {
     const rule = RULES.get(finding.rule);
     if (rule?.about !== 'file' || finding.severity === 'error') return [];
     const occasions = [...occasionsOf(rule.consequence)];
