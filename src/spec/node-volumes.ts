@@ -8,7 +8,12 @@ export interface DeclaredVolume extends Volume {
   readonly isFromPatch?: true;
   /** True for a directory or whole-disk volume, which has no partition to size. */
   readonly isUnpartitioned?: true;
+  /** True if a patch sets one of its sizes, in whatever form. */
+  readonly isSizedByPatch?: true;
 }
+
+/** Talos demands a size, and gives a volume that has only a minimum all free space of its disk. */
+export const WHOLE_DISK_MIN_BYTES = 1n << 30n;
 
 const KINDS: Readonly<Record<string, Volume['kind']>> = {
   UserVolumeConfig: 'user',
@@ -40,7 +45,20 @@ function withPatches(node: NodeSpec): readonly DeclaredVolume[] {
         applyVolumePatch(volumes.get(key) ?? { name, kind, grow: false, disk: {}, isFromPatch: true }, document),
       );
   }
-  return [...volumes.values()];
+  const all = [...volumes.values()];
+  return all.map((one) => (takesItsDisk(one, all, node) ? { ...one, minSizeBytes: WHOLE_DISK_MIN_BYTES } : one));
+}
+
+/** True for a user volume of `volumes:` that has no size, and whose selector is neither that of the system disk nor that of another volume. */
+function takesItsDisk(volume: DeclaredVolume, all: readonly DeclaredVolume[], { install }: NodeSpec): boolean {
+  const { kind, disk, isFromPatch, isUnpartitioned, isSizedByPatch } = volume;
+  if (kind !== 'user' || isFromPatch || isUnpartitioned || isSizedByPatch) return false;
+  if ((volume.minSizeBytes ?? volume.maxSizeBytes ?? volume.relativeMaxSize) !== undefined) return false;
+  if (Object.keys(disk).length === 0 || /(?<!!\s*)\bsystem_disk\b(?!\s*==\s*false)/.test(disk.match ?? ''))
+    return false;
+  const others = [install.disk, ...all.filter((other) => other !== volume).map((other) => other.disk)];
+  const textOf = (selector: object = {}): string => JSON.stringify(selector, Object.keys(selector).toSorted());
+  return !others.map(textOf).includes(textOf(disk));
 }
 
 function applyVolumePatch(volume: DeclaredVolume, { value }: PatchDocument): DeclaredVolume {
@@ -53,6 +71,7 @@ function applyVolumePatch(volume: DeclaredVolume, { value }: PatchDocument): Dec
     ...(minSizeBytes !== undefined && { minSizeBytes }),
     ...(maxSizeBytes !== undefined && { maxSizeBytes }),
     ...(isRelativeSize(String(maxSize)) && { relativeMaxSize: String(maxSize) }),
+    ...((minSize ?? maxSize) !== undefined && { isSizedByPatch: true }),
     ...(typeof grow === 'boolean' && { grow }),
     ...(typeof match === 'string' && { disk: { match } }),
     ...((value['volumeType'] ?? 'partition') !== 'partition' && { isUnpartitioned: true }),

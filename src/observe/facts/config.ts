@@ -5,6 +5,8 @@ import type { CallOptions, ResourceCalls } from '../../talos-api/port.ts';
 import { isNameList, sameSet } from '../../spec/import/difference-reasons.ts';
 import { configDifferences, type NamedDocument } from '../../spec/import/differences.ts';
 import { isRecord, valueAt } from '../../spec/patch-facts.ts';
+import { WHOLE_DISK_MIN_BYTES } from '../../spec/node-volumes.ts';
+import { parseSize } from '../../spec/size.ts';
 import { configValues } from '../../talos/config-values.ts';
 import {
   isInTryMode,
@@ -361,11 +363,19 @@ function withoutSameMeaning(
     ({ isSameMeaning, path, is = '[]' }) => isSameMeaning && !(isNameList(path) && hasNewName(is, running)),
   );
   return differences
+    .filter((difference) => !addsOnlyDefaultSize(difference, running))
     .filter((difference) => !hasSameNames(difference, [running, wanted]))
     .filter(({ document }) => document !== ENCRYPTION || encryptionIn(running) !== encryptionIn(wanted))
     .filter(
       ({ document, path }) => !same.some((other) => other.document === document && isWithinPath(path, other.path)),
     );
+}
+
+/** A node that has accepted a volume without any size gives it the whole disk too. Earlier releases sent it so. */
+function addsOnlyDefaultSize({ document, path, change, to = '' }: SettingDifference, running: string): boolean {
+  if (!document.startsWith('UserVolumeConfig/') || path !== 'provisioning.minSize' || change !== 'added') return false;
+  const maxSize = valueAt(parseConfig(running).get(document), 'provisioning', 'maxSize');
+  return parseSize(to) === WHOLE_DISK_MIN_BYTES && maxSize === undefined;
 }
 
 const ENCRYPTION = 'KubeEtcdEncryptionConfig';

@@ -56,7 +56,7 @@ export const DISK_KEYS: KeyEntries = {
   ],
   'volumes.NAME.size': [
     'The exact size. It sets both `minSize` and `maxSize`.',
-    'none',
+    'none: a user volume that is alone on a data disk takes that disk',
     '40GB',
     'volume',
     'A larger size erases nothing: the volume grows at the next boot, if free space follows it.',

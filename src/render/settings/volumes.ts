@@ -1,5 +1,6 @@
 /** Volumes as `VolumeConfig`, `UserVolumeConfig`, `RawVolumeConfig`, `SwapVolumeConfig` and `ExistingVolumeConfig` documents. */
 import type { NodeSpec, Volume } from '../../spec/model.ts';
+import { declaredVolumes } from '../../spec/node-volumes.ts';
 import { diskExpression } from '../disk-expression.ts';
 import { compact, talosDocument, type Fragment, type Setting } from '../setting.ts';
 
@@ -14,8 +15,16 @@ const KINDS = {
 export function volumeSettings(node: NodeSpec): readonly Setting[] {
   return node.volumes.map((volume) => ({
     from: ['nodes', node.name, 'volumes', volume.name],
-    fragments: [volumeDocument(volume)],
+    fragments: [volumeDocument(withDefaultSize(volume, node))],
   }));
+}
+
+function withDefaultSize(volume: Volume, node: NodeSpec): Volume {
+  if (volume.minSizeBytes !== undefined) return volume;
+  const merged = declaredVolumes(node).find(({ kind, name }) => kind === volume.kind && name === volume.name);
+  return merged?.minSizeBytes === undefined || merged.isSizedByPatch
+    ? volume
+    : { ...volume, minSizeBytes: merged.minSizeBytes };
 }
 
 function volumeDocument(volume: Volume): Fragment {
