@@ -1,7 +1,8 @@
-/** A user volume without a size takes its disk. */
+/** A user volume without a size takes its disk, and the plan names the disk of each new volume. */
 import { expect, test } from 'vitest';
+import { shownActions } from '../../src/lifecycle/core/index.ts';
 import { document, variedFile, verdict } from '../support/checked.ts';
-import { operatorWorld, volumesOn } from '../support/example-world.ts';
+import { operatorWorld, volumesOn, type OperatorWorld } from '../support/example-world.ts';
 
 const DATA = 'data: { disk: { serial: D1 } }';
 const ofWorker = (volumes: string, patch = ''): string => `w: { volumes: { ${volumes} }, patches: [${patch}] }`;
@@ -35,10 +36,35 @@ test('the volume fills its disk', async () => {
   expect(Number(volume?.sizeBytes) / Number(disk?.sizeBytes)).toBeCloseTo(1);
 });
 
+test('the plan names the disk that it will format, and none that has its volume', async () => {
+  const file = (volumes: string): string => variedFile('w: null', `cp: { volumes: { ${volumes} } }`);
+  const first = 'data: { size: 10GB, disk: { serial: D1 } }';
+  const all = `${first}, logs: { size: 1GB, disk: { serial: D1 } }, more: { disk: { serial: D2 } }`;
+  const formats = async (world: OperatorWorld): Promise<readonly string[]> =>
+    (await world.plan()).plan.steps.flatMap(shownActions).filter((action) => action.startsWith('format'));
+  const machines = await operatorWorld(file(all));
+  const world = await operatorWorld(file(first), { inside: machines });
+  const path = (serial: string): string =>
+    `/dev/${world.simulation.view('cp').machine.definition.disks.find((disk) => disk.serial === serial)?.name}`;
+
+  await world.clock.advance(120_000);
+  expect(await formats(world)).toEqual([`format ${path('D1')} for u-data`]);
+  await world.apply();
+  const edited = variedFile(`cp: { volumes: { ${all} } }`, ofWorker(DATA));
+  expect(await formats(await operatorWorld(edited, { inside: world }))).toEqual([
+    `format free space of ${path('D1')} for u-logs`,
+    `format ${path('D2')} for u-more`,
+    expect.stringMatching(/^format the disk that matches .*D1.* for u-data$/),
+  ]);
+});
+
 test('a node that runs the volume without any size has nothing to do', async () => {
   const text = variedFile('w: null, talos: v1.15.0, kubernetes: v1.36.3', `cp: { volumes: { ${DATA} } }`);
   const earlier = await operatorWorld(text, { edit: (config) => config.replace(/ +minSize: 1GiB\n/, '') });
   expect(await earlier.apply()).toMatchObject({ exit: 0 });
 
-  expect((await (await operatorWorld(text, { inside: earlier })).plan()).plan).toMatchObject({ steps: [], differences: [] });
+  expect((await (await operatorWorld(text, { inside: earlier })).plan()).plan).toMatchObject({
+    steps: [],
+    differences: [],
+  });
 });

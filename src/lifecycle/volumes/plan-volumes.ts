@@ -30,6 +30,7 @@ import {
   unencryptedFinding,
   unencryptedSystemVolumes,
 } from './encryption-keys.ts';
+import { formatArguments } from './formatted-disk.ts';
 import { ownerOf, planVolumeRecreation } from './recreate-volume.ts';
 import { applyVolumes } from './steps/apply-volumes.ts';
 import { volumeReady } from './steps/volume-ready.ts';
@@ -182,7 +183,11 @@ export function planReady(work: VolumeWork, need: VolumeNeed): void {
   volumeReady.add(draft, {
     node: node.name,
     item: volume.id,
-    args: { ...volumeArguments(need), ...(present !== undefined && freeing.length > 0 && { getsRoom: true }) },
+    args: {
+      ...volumeArguments(need),
+      ...formatArguments(work, need),
+      ...(present !== undefined && freeing.length > 0 && { getsRoom: true }),
+    },
     because: volumeWaitReason(need, observed),
     facts: observed.facts.volumes.kind === 'read' ? factDigests(draft, observed, ['volumes']) : [],
     waitsFor: plannedStepIds(draft, [

@@ -8,7 +8,7 @@ import { factDigests, wasPlanned } from '../core/step/draft.ts';
 import { ESTIMATES_MS } from '../core/step/estimates.ts';
 import { diskSlotFindings } from './disk-slots.ts';
 import { relayoutNode, remakeVolume } from './steps/remake-volume.ts';
-import { volumeArguments, volumeText, type VolumeNeed } from './volume-needs.ts';
+import { matchingDisks, volumeArguments, volumeText, type VolumeNeed } from './volume-needs.ts';
 import { planDiskErasure } from './used-disk.ts';
 import { freeingSteps, type VolumeWork } from './volume-work.ts';
 
@@ -61,6 +61,7 @@ export function planVolumeRecreation(work: VolumeWork, need: VolumeNeed, { talos
       ...(wipes === undefined || present.partition === undefined ? {} : { partition: present.partition }),
       ...(wipes === 'left' ? { isLeft: true } : {}),
       ...(isNode ? {} : { keepsNode: true }),
+      ...(need.isOnOtherDisk && wipes !== 'left' && { movesTo: matchingDisks(volume, observed)?.join(' or ') }),
       ...(blocked === undefined ? {} : { blockedBy: blocked }),
     },
     because: change.reasons.join('; '),

@@ -30,6 +30,10 @@ export class DiskSpace {
     return `it needs at least ${decimalAndBinarySize(BigInt(neededBytes(need)))}, and ${disk.devPath} has ${decimalAndBinarySize(BigInt(room))} of contiguous free space${without}`;
   }
 
+  hasOtherPartitions({ devPath }: ObservedDisk, volume: string): boolean {
+    return this.#disks.get(devPath)?.partitions?.some((partition) => partition.devPath !== volume) === true;
+  }
+
   erase(disk: ObservedDisk): void {
     this.#disks.set(disk.devPath, { ...disk, partitions: [] });
   }

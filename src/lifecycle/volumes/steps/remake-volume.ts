@@ -24,7 +24,17 @@ import { readVolumes } from '../../../observe/facts/volumes.ts';
 import { readyWait } from '../../../observe/facts/node-state.ts';
 import { hasRebooted } from '../../../observe/facts/boot-id.ts';
 import { checkRecovered, cameUpWithoutConfig } from '../../core/step/node-back.ts';
-import { defineStep, done, due, GO, pending, wait, type Admission, type Judgement, type Obstacle } from '../../core/step/step-kind.ts';
+import {
+  defineStep,
+  done,
+  due,
+  GO,
+  pending,
+  wait,
+  type Admission,
+  type Judgement,
+  type Obstacle,
+} from '../../core/step/step-kind.ts';
 import { admitWithVoters } from '../../core/step/admit-voters.ts';
 import { wantedIn, whyNotAsDeclared, type VolumeArguments } from '../volume-needs.ts';
 import { judgeVolume } from './volume-ready.ts';
@@ -47,6 +57,8 @@ export type RemakeStep = NodeStep<
       /** The file does not declare the volume any more. */
       isLeft?: true;
       keepsNode?: true;
+      /** The disk of the new partition, if that is not the disk of the old one. */
+      movesTo?: string;
       /** Why the step refuses to run. */
       blockedBy?: string;
     }
@@ -275,6 +287,6 @@ function outcome({ args }: RemakeStep): Outcome {
   const verb = args.isLeft === true ? 'delete' : 'recreate';
   const goal = `${verb} ${args.volume} on NODES`;
   if (args.blockedBy !== undefined) return { goal, does: [`${verb} ${args.volume} by hand (${args.blockedBy})`] };
-  const erase = `erase and ${verb} ${args.volume}`;
+  const erase = `erase and ${verb} ${args.volume}${args.movesTo === undefined ? '' : ` on ${args.movesTo}`}`;
   return { goal, does: args.keepsNode === true ? [erase] : ['drain', erase, 'reboot'] };
 }

@@ -8,9 +8,10 @@ import { nodeIn, type Observation, type ObservedVolume } from '../../../observe/
 import { isLocked } from '../../../observe/facts/volumes.ts';
 import { defineStep, done, failed, pending, type Judgement } from '../../core/step/step-kind.ts';
 import type { NodeStep } from '../../core/step/step.ts';
+import type { FormatArguments } from '../formatted-disk.ts';
 import { wantedIn, whyNotAsDeclared, type VolumeArguments } from '../volume-needs.ts';
 
-export type VolumeStep = NodeStep<VolumeArguments>;
+export type VolumeStep = NodeStep<VolumeArguments & FormatArguments>;
 
 export const volumeReady = defineStep<VolumeStep>({
   kind: 'volume-ready',
@@ -18,7 +19,10 @@ export const volumeReady = defineStep<VolumeStep>({
   reads: ['volumes'],
   deadlineMs: 5 * 60_000,
   traits: () => ({ verifiesConfig: true }),
-  describe: (step) => `wait until ${step.args.volume} on ${step.node} is ready`,
+  outcome: ({ args: { volume, formats, diskModel } }) =>
+    formats === undefined ? {} : { does: [`format ${formats} for ${volume}`], detail: diskModel },
+  describe: ({ node, args: { volume, formats } }) =>
+    `wait until ${volume} on ${node} is ready${formats === undefined ? '' : `, for which Talos formats ${formats}`}`,
   judge,
 });
 
