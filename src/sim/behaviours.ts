@@ -349,7 +349,7 @@ export const BEHAVIOURS: readonly Behaviour[] = [
   },
   {
     name: 'devices',
-    what: 'A machine has PCI devices that match its `hardware` in the cluster file. The driver, module and device nodes appear if the extension is installed. A module that nothing else loads must also be listed in the config.',
+    what: 'A machine has a host bridge, and PCI devices that match its `hardware` in the cluster file. The driver, module and device nodes appear if the extension is installed. A module that nothing else loads must also be listed in the config.',
     mark: 'assumed',
     source: 'the recorded nodes were containers and had no devices; src/sim/devices.ts',
   },

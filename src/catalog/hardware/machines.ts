@@ -19,6 +19,11 @@ const NVIDIA_CHECKS: readonly Probe[] = [
   { kind: 'file', path: '/proc/driver/nvidia/version' },
   { kind: 'file', path: '/run/cdi/nvidia.yaml', since: '1.13' },
 ];
+const pciDevice = (vendor: string, classes?: readonly string[]): Probe => ({
+  kind: 'pci-driver',
+  vendor,
+  ...(classes && { classes }),
+});
 const MICROCODE: Probe = { kind: 'kernel-log', says: 'the microcode’s revision', pattern: 'microcode: ' };
 const RENDER_NODE: Probe = { kind: 'file', path: '/dev/dri/renderD128' };
 const AMD_GPU_CHECKS: readonly Probe[] = [
@@ -102,7 +107,11 @@ export const MACHINE_PROFILES: readonly HardwareProfile[] = [
         },
       ],
     },
-    checks: [RENDER_NODE, { kind: 'kernel-log', says: 'GuC and HuC loaded', pattern: '(GuC|HuC).*(firmware|version)' }],
+    checks: [
+      pciDevice('8086', GRAPHICS),
+      RENDER_NODE,
+      { kind: 'kernel-log', says: 'GuC and HuC loaded', pattern: '(GuC|HuC).*(firmware|version)' },
+    ],
     inCluster: 'Intel device plugin or DRA driver.',
     source: `${EXTENSIONS}/tree/main/drm/i915`,
   },
@@ -127,7 +136,7 @@ export const MACHINE_PROFILES: readonly HardwareProfile[] = [
     since: '1.13',
     arch: 'amd64',
     detect: { pci: [{ vendor: '8086', products: ['7d1d', 'ad1d', '643e'], classes: ['1200'] }] },
-    checks: [{ kind: 'file', path: '/dev/accel/accel0' }],
+    checks: [pciDevice('8086', ['1200']), { kind: 'file', path: '/dev/accel/accel0' }],
     source: `${EXTENSIONS}/tree/main/drm/intel-npu`,
   },
   {
@@ -320,7 +329,7 @@ export const MACHINE_PROFILES: readonly HardwareProfile[] = [
     title: 'Google Coral TPU, PCIe and M.2',
     extensions: ['gasket-driver'],
     detect: { pci: [{ vendor: '1ac1', products: ['089a'] }] },
-    checks: [{ kind: 'file', path: '/dev/apex_0' }],
+    checks: [pciDevice('1ac1'), { kind: 'file', path: '/dev/apex_0' }],
     notes: ['The USB model needs no driver.'],
     source: EXTENSIONS,
   },
@@ -330,7 +339,7 @@ export const MACHINE_PROFILES: readonly HardwareProfile[] = [
     title: 'Hailo-8 and 8L',
     extensions: ['hailort'],
     detect: { pci: [{ vendor: '1e60', products: ['2864'] }] },
-    checks: [{ kind: 'file', path: '/dev/hailo0' }],
+    checks: [pciDevice('1e60'), { kind: 'file', path: '/dev/hailo0' }],
     notes: ['HailoRT in the container must match the driver version.'],
     source: EXTENSIONS,
   },
@@ -342,7 +351,7 @@ export const MACHINE_PROFILES: readonly HardwareProfile[] = [
     kernelArgs: ['hugepagesz=1G', 'hugepages=36'],
     older: { before: '1.13', modules: [{ name: 'tenstorrent' }] },
     detect: { pci: [{ vendor: '1e52' }] },
-    checks: [{ kind: 'file', path: '/dev/tenstorrent/0' }],
+    checks: [pciDevice('1e52'), { kind: 'file', path: '/dev/tenstorrent/0' }],
     notes: ['hugepages: 36 for one chip, 40 for two, 48 for four.'],
     inCluster: 'Tenstorrent operator.',
     source: EXTENSIONS,
@@ -355,7 +364,7 @@ export const MACHINE_PROFILES: readonly HardwareProfile[] = [
     modules: [{ name: 'cx23885' }],
     arch: 'amd64',
     detect: { pci: [{ vendor: '14f1', products: ['8852'] }] },
-    checks: [{ kind: 'file', path: '/dev/dvb/adapter0' }],
+    checks: [pciDevice('14f1'), { kind: 'file', path: '/dev/dvb/adapter0' }],
     source: EXTENSIONS,
   },
   {

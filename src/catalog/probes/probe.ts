@@ -3,6 +3,7 @@
  * `explain` prints.
  */
 import type { FeatureGate, GateCondition } from '../features/feature.ts';
+import type { PciDevice } from '../hardware/hardware.ts';
 
 export type Probe = NodeProbe | ClusterProbe | UnverifiableProbe;
 
@@ -20,13 +21,13 @@ export type NodeProbe =
   | { readonly kind: 'file-content'; readonly path: string; readonly content: string }
   /** The watchdog is armed with this timeout (a Talos duration). The hardware may round it up. */
   | { readonly kind: 'watchdog'; readonly device: string; readonly timeout: string }
-  /** A matching PCI device exists and is bound to the driver. Ids are lower-case hexadecimal, and the class includes the subclass. */
+  /** A matching PCI device exists and is bound to the driver, if one is named. Ids are lower-case hexadecimal, and the class includes the subclass. */
   | {
       readonly kind: 'pci-driver';
       readonly vendor: string;
       readonly classes?: readonly string[];
       readonly products?: readonly string[];
-      readonly driver: string;
+      readonly driver?: string;
     }
   /** A link with this name prefix is not down. Tunnels have no carrier, so their state is `unknown`. */
   | { readonly kind: 'link'; readonly prefix: string }
@@ -72,6 +73,20 @@ export interface UnverifiableProbe {
   readonly what: string;
 }
 
+export type PciProbe = Extract<Probe, { readonly kind: 'pci-driver' }>;
+
+export function matchesPciProbe(probe: PciProbe, { vendorId, classId, productId }: PciDevice): boolean {
+  return (
+    vendorId === probe.vendor &&
+    (probe.classes?.includes(classId) ?? true) &&
+    (probe.products?.includes(productId) ?? true)
+  );
+}
+
+export function missingDeviceText({ vendor, classes }: PciProbe): string {
+  return `no PCI device of vendor ${vendor}${classes === undefined ? '' : ` and class ${classes.join(' or ')}`}`;
+}
+
 /** States the condition that the probe checks. */
 export function describeProbe(probe: Probe): string {
   switch (probe.kind) {
@@ -92,7 +107,7 @@ export function describeProbe(probe: Probe): string {
     case 'watchdog':
       return `${probe.device} is active, and resets the machine if Talos hangs for ${probe.timeout}`;
     case 'pci-driver':
-      return `a PCI device of vendor ${probe.vendor} is bound to the driver ${probe.driver}`;
+      return `a PCI device of vendor ${probe.vendor} ${probe.driver === undefined ? 'exists' : `is bound to the driver ${probe.driver}`}`;
     case 'link':
       return `a link ${probe.prefix}… is up`;
     case 'link-address':

@@ -11,6 +11,7 @@ import type { ConfigMap, KubernetesNode, NamespacedName } from '../../kubernetes
 import type { NodeSpec } from '../../spec/model.ts';
 import {
   failed,
+  failedPermanently,
   succeeded,
   waiting,
   type HealthCheck,
@@ -132,6 +133,9 @@ function verdictOf(answers: readonly LocatedAnswer[], nodeCount: number, silent:
     [...new Set(linesOfKind('unseen'))],
   ];
   const evidence = [...failures, ...pending, ...linesOfKind('holds'), ...unverifiable];
+  const lasting = answers.find(({ answer }) => answer.kind === 'fails' && answer.isLasting === true);
+  if (lasting !== undefined)
+    return failedPermanently(withMore(`${lasting.place}: ${lasting.answer.text}`, failures.length), evidence);
   const [first] = failures;
   if (first !== undefined) return failed(withMore(first, failures.length), evidence);
   if (silent.length > 0) return undecided(silent, nodeCount, evidence);

@@ -2,6 +2,7 @@
  * Checks a feature's node prerequisites before its add-on is installed. A provisioner without its volume fills the system disk, and a device
  * plugin that starts before its driver finds nothing.
  */
+import { IchorError } from '../../base/errors.ts';
 import { needsKubernetes, type NodeProbe, type Probe } from '../../catalog/probes/probe.ts';
 import { probesOfFeature } from '../../catalog/probes/capability-probes.ts';
 import { askClusterProbe } from '../../health/probes/ask-cluster.ts';
@@ -11,8 +12,9 @@ import type { KubernetesSession } from '../../kubernetes/port.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { featuresOf } from '../../spec/node-features.ts';
 import type { StepContext } from '../core/step/step-context.ts';
+import { MISSING_HARDWARE_HINT } from './missing-hardware.ts';
 
-/** Describes a prerequisite of the feature that a node does not meet yet; undefined if all are met. */
+/** Describes a prerequisite of the feature that a node does not meet yet; undefined if all are met. Throws if the node lacks the hardware. */
 export async function findUnmetPrerequisite(
   feature: string,
   { cluster, reach, signal, kubernetes }: Pick<StepContext, 'cluster' | 'reach' | 'signal' | 'kubernetes'>,
@@ -34,6 +36,11 @@ export async function findUnmetPrerequisite(
       configMap: async () => undefined,
     };
     const answers = await Promise.all(probes.map((probe) => askNode(probe, asked, signal)));
+    const lasting = answers.find((answer) => answer.kind === 'fails' && answer.isLasting === true);
+    if (lasting !== undefined)
+      throw new IchorError('failed', `the feature ${feature} cannot work on ${spec.name}: ${lasting.text}`, {
+        hint: MISSING_HARDWARE_HINT,
+      });
     const missing = answers.find(({ kind }) => kind === 'fails' || kind === 'waits');
     if (missing !== undefined) return `${spec.name}: ${missing.text}`;
   }

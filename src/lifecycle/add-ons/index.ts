@@ -5,6 +5,7 @@ import { removeAddon } from './steps/remove-addon.ts';
 import { restartAddon } from './steps/restart-addon.ts';
 import { tryAddon } from './steps/try-addon.ts';
 
+export { missingHardwareFindings } from './missing-hardware.ts';
 export { addonState, wantedRecipes } from './addon-state.ts';
 export { ciliumBeforeKernel, ciliumKernelFindings } from './cilium-kernel.ts';
 export { pinnedLinks, readChainLinkFindings } from './pinned-links.ts';

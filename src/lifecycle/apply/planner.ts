@@ -13,6 +13,7 @@ import {
   removalsFirst,
   ciliumBeforeKernel,
   ciliumKernelFindings,
+  missingHardwareFindings,
 } from '../add-ons/index.ts';
 import { type NodeSpec, controlPlanes } from '../../spec/model.ts';
 import {
@@ -129,6 +130,7 @@ const PASSES: readonly Pass[] = [
   planKubernetesStage,
   forEachNode((draft, { name }) => foreignStagingFindings(draft, name)),
   forEachNode(noTimeFindings),
+  forEachNode(missingHardwareFindings),
   ciliumKernelFindings,
   cniLinkFindings,
   closedPortStops,

@@ -188,6 +188,7 @@ function inMaintenance(
       ...booted,
       identity,
       links,
+      ...optional('pciDevices', facts.pciDevices),
       virtualMachine,
       ...optional('secureBoot', facts.secureBoot),
       disks: read(disks, WIPED),

@@ -30,6 +30,7 @@ import type { InstallerRecord } from '../../kubernetes/installer-record.ts';
 import type { VersionOwner } from '../../kubernetes/version-owners.ts';
 import type { EarlierImage } from '../../kubernetes/upgraded-from.ts';
 import type { EffectiveFirewall } from '../../talos/effective/firewall.ts';
+import type { PciDevice } from '../../catalog/hardware/hardware.ts';
 
 export type Fact<T> =
   | { readonly kind: 'read'; readonly value: T; readonly source: string }
@@ -150,6 +151,8 @@ export interface FactValues {
   readonly bootEntries: BootEntries;
   /** Null if the machine has time. Read only in maintenance mode. */
   readonly missingTime: MissingTime | null;
+  /** Read only if the cluster file names hardware that needs such a device. */
+  readonly pciDevices: readonly PciDevice[];
   readonly schematic: string;
   readonly extensions: readonly string[];
   readonly kernelArgs: KernelArguments;
@@ -238,13 +241,16 @@ export interface HeldSecret {
 
 export type FactName = keyof FactValues;
 
-/** Observations from Ichor 0.3 and earlier lack `bootEntries` and `missingTime`, and those from 0.4 lack `secureBoot`. */
+/** Observations from Ichor 0.3 and earlier lack `bootEntries` and `missingTime`, and those from 0.4 lack `secureBoot` and `pciDevices`. */
 export type NodeFacts = {
-  readonly [Name in Exclude<FactName, 'bootEntries' | 'missingTime' | 'secureBoot'>]: Fact<FactValues[Name]>;
+  readonly [Name in Exclude<FactName, 'bootEntries' | 'missingTime' | 'secureBoot' | 'pciDevices'>]: Fact<
+    FactValues[Name]
+  >;
 } & {
   readonly bootEntries?: Fact<BootEntries>;
   readonly secureBoot?: Fact<boolean>;
   readonly missingTime?: Fact<MissingTime | null>;
+  readonly pciDevices?: Fact<readonly PciDevice[]>;
 };
 
 /** The settings with which a machine has got no time since its boot. */

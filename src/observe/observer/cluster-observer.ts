@@ -44,6 +44,7 @@ import type { MachineSpec } from '../facts/machine-spec.ts';
 import type { SecretChange, SecretsBundle } from '../../talos/secrets-bundle.ts';
 import { CLOCKS_APART } from '../discovery/connect.ts';
 import { readIsUpgradeBoot } from '../facts/boot-fallback.ts';
+import { neededDevices } from '../../spec/needed-devices.ts';
 
 export interface ObserverDeps extends NodeSessionsOptions {
   /** The connections to the machines, if they were opened before; the observer closes them. */
@@ -330,7 +331,7 @@ async function readAndCache(visit: NodeReadContext, connection: OpenConnection):
 async function readThrough(visit: NodeReadContext, connection: OpenConnection): Promise<NodeObservation> {
   const { reader, spec, request, signal } = visit;
   const { rendered, digest } = reader.deps;
-  const wantedConfig = rendered.get(spec.name);
+  const [wantedConfig, listed] = [rendered.get(spec.name), listedSpec(reader, spec)];
   const needsKeys = request.facts.includes('nodeDrift') && connection.reached.kind === 'secure';
   const { reached } = connection;
   const isDirect = reached.kind === 'secure' && reached.via === undefined;
@@ -349,6 +350,7 @@ async function readThrough(visit: NodeReadContext, connection: OpenConnection): 
         bundle: reader.deps.bundle,
         secretChanges: reader.deps.rotation?.changes,
         wanted: request.facts,
+        needsDevices: () => listed !== undefined && neededDevices(reader.deps.cluster, listed).length > 0,
       }),
       // Prefetch the node's labels, annotations and taints into the session's cache, which also keeps failures. Otherwise all nodes would be
       // queried at once after the Kubernetes Nodes are read.

@@ -43,6 +43,8 @@ import { ineffectiveFact } from '../facts/ineffective.ts';
 import { bootEntriesFact } from '../facts/boot-entries.ts';
 import { missingTimeFact } from '../facts/missing-time.ts';
 import { secureBootFact } from '../facts/secure-boot.ts';
+import { pciDeviceKind } from '../../talos-api/resources/hardware.ts';
+import { readAll } from '../../talos-api/resources/kind.ts';
 
 export const NOT_ASKED = 'not asked for';
 
@@ -55,6 +57,8 @@ export interface FactsRequest extends Pick<FactSource, 'askApiServer' | 'readMir
   readonly digest: Digest;
   readonly options: CallOptions;
   readonly wanted: readonly FactName[];
+  /** Whether the cluster file names hardware that needs a PCI device. */
+  readonly needsDevices?: () => boolean;
 }
 
 export async function readFacts(reading: FactsRequest): Promise<NodeFacts> {
@@ -114,6 +118,10 @@ const READERS: { readonly [Name in FactName]: Reader<Name> } = {
     read(await readDisks(connection.session, options), 'Disks, DiscoveredVolumes'),
   links: async ({ connection: { session, links }, options }) =>
     read(links ?? (await readLinks(session, options)), 'LinkStatuses'),
+  pciDevices: async ({ connection, options, needsDevices }) =>
+    needsDevices?.() === true
+      ? read(await readAll(connection.session, pciDeviceKind, options), 'PCIDevices')
+      : unread('the cluster file names no PCI device'),
   systemDisk: async ({ connection, options }) => read(await readSystemDisk(connection.session, options), 'SystemDisks'),
   volumes: async ({ connection, options }) =>
     read(await readVolumes(connection.session, options), 'VolumeStatuses, DiscoveredVolumes, MountStatuses'),

@@ -1,6 +1,6 @@
 /** Runs one probe against one node, through its Talos API or its Node object. */
 import { assertNever, messageOf } from '../../base/errors.ts';
-import { describeProbe, type NodeProbe } from '../../catalog/probes/probe.ts';
+import { describeProbe, matchesPciProbe, missingDeviceText, type NodeProbe } from '../../catalog/probes/probe.ts';
 import type { ConfigMap, KubernetesNode, NamespacedName } from '../../kubernetes/port.ts';
 import { isInside } from '../../spec/ip.ts';
 import { parseDuration } from '../../talos/values/sizes.ts';
@@ -125,15 +125,14 @@ async function askKernel(
 }
 
 async function askPci(probe: ProbeOfKind<'pci-driver'>, reader: NodeReader): Promise<ProbeAnswer> {
-  const devices = (await reader.pciDevices()).filter(
-    ({ vendorId, classId, productId }) =>
-      vendorId === probe.vendor &&
-      (probe.classes?.includes(classId) ?? true) &&
-      (probe.products?.includes(productId) ?? true),
-  );
+  const all = await reader.pciDevices();
+  const devices = all.filter((device) => matchesPciProbe(probe, device));
   const [first] = devices;
-  if (first === undefined) return fails(`there is no PCI device of vendor ${probe.vendor}`);
-  if (devices.some(({ driver }) => driver === probe.driver)) return holds(describeProbe(probe));
+  // An empty list may be one that Talos has not filled yet.
+  if (first === undefined)
+    return { kind: 'fails', text: `there is ${missingDeviceText(probe)}`, ...(all.length > 0 && { isLasting: true }) };
+  if (probe.driver === undefined || devices.some(({ driver }) => driver === probe.driver))
+    return holds(describeProbe(probe));
   const bound =
     first.driver === ''
       ? `has no driver; it needs ${probe.driver}`

@@ -227,6 +227,12 @@ export const MACHINE_RULES = {
     'Specify a link that every node has, or a pattern.',
     { breaks: ['install'] },
   ],
+  'hardware-missing': [
+    'warning',
+    'A name under `hardware` or `features` needs a PCI device that the machine does not report. It stops a run that would bring its software.',
+    'List the name only for the nodes that have the device.',
+    { breaks: ['install', 'upgrade', 'addon-install', 'addon-update'] },
+  ],
   'no-time': [
     'warning',
     'A machine in maintenance mode gets no time, and its config does not change that. etcd and the kubelet would never start.',

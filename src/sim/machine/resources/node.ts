@@ -202,9 +202,12 @@ function schematicText({ extensions = [], kernelArgs = [], overlay }: RunningVie
   });
 }
 
+const HOST_BRIDGE = { address: '0000:00:00.0', vendorId: '8086', productId: '29c0', classId: '0600', driver: '' };
+
 function pciDevices(view: RunningView): readonly ResourceDraft[] {
   const devices = (view.machine.definition.devices ?? []).filter(({ vendorId }) => vendorId !== '');
-  return devices.map((device) => ({
+  const bridge = view.machine.definition.platform === 'container' ? [] : [HOST_BRIDGE];
+  return [...bridge, ...devices].map((device) => ({
     id: device.address,
     owner: 'hardware.PCIDevicesController',
     spec: {
