@@ -1,5 +1,10 @@
 /** Running nodes whose address in the file has changed: by itself nothing moves; a node that was named moves, and everybody knows it at its new address. */
 import { beforeAll, describe, expect, test } from 'vitest';
+import { once } from '../../src/base/once.ts';
+import { planCluster } from '../../src/lifecycle/apply/index.ts';
+import { outcomeOf } from '../../src/lifecycle/core/index.ts';
+import type { PlanInput } from '../../src/lifecycle/core/step/draft.ts';
+import { operations } from '../../src/lifecycle/subjects.ts';
 import type { MachineView } from '../../src/sim/machine/view.ts';
 import { activeText, operatorWorld, type OperatorWorld, type WorldOptions } from '../support/example-world.ts';
 import { saveWorld, type WorldMachines } from '../support/saved-world.ts';
@@ -15,10 +20,13 @@ interface Wish {
   readonly endpoint?: string;
   readonly network?: string;
   readonly nameserver?: string;
+  /** The nodes that get a setting which only a boot applies. */
+  readonly withEnv?: readonly string[];
   /** By their names of before. */
   readonly names?: Readonly<Record<string, string>>;
 }
 
+const ENV = '{ machine: { env: { GODEBUG: x } } }';
 const HERE = 'subnet: 10.0.4.0/24, gateway: 10.0.4.1, vip: 10.0.4.100';
 const THERE = 'subnet: 10.0.5.0/24, gateway: 10.0.5.1, vip: 10.0.5.100';
 
@@ -33,9 +41,10 @@ function world(wish: Wish, options: WorldOptions = {}): Promise<OperatorWorld> {
     network = HERE,
     nameserver = '1.1.1.1',
     names = {},
+    withEnv = [],
   } = wish;
   const node = (name: string, role: string, number: number): string =>
-    `  ${names[name] ?? name}: { role: ${role}, platform: metal, address: ${at[name] ?? `10.0.4.1${number}`}, mac: "00:23:24:00:00:${number}", install: { disk: { serial: S${number} } } }`;
+    `  ${names[name] ?? name}: { role: ${role}, platform: metal, address: ${at[name] ?? `10.0.4.1${number}`}, mac: "00:23:24:00:00:${number}", install: { disk: { serial: S${number} } }, patches: [${withEnv.includes(name) ? ENV : ''}] }`;
   const nodes = [
     ...Array.from({ length: planes }, (_, index) => node(`cp-${index + 1}`, 'controlplane', index + 11)),
     ...Array.from({ length: workers }, (_, index) => node(`w-${index + 1}`, 'worker', index + 21)),
@@ -117,6 +126,43 @@ describe('nodes of a running cluster get another address', () => {
       'https://10.0.5.12:2380',
       'https://10.0.5.13:2380',
     ]);
+  });
+});
+
+describe('a setting that needs a reboot', () => {
+  const running = once(async () => {
+    const first = await world({});
+    await first.apply();
+    return saveWorld(first);
+  });
+  const at = { 'cp-2': '10.0.4.150', 'w-1': '10.0.4.151' };
+  const confirmed = ['move:cp-2', 'move:w-1', 'rename:attic', 'reboot:cp-2', 'reboot:w-1', 'reboot:attic'];
+  const bootsOf = ({ simulation }: OperatorWorld): readonly number[] =>
+    simulation.views().map(({ machine }) => machine.boots);
+
+  test('shares the reboot of a move or a rename', async () => {
+    const wish = { at, names: { 'cp-3': 'attic' }, withEnv: ['cp-2', 'cp-3', 'w-1'] };
+    const run = await world(wish, { inside: (await running())(), confirmed });
+    const before = bootsOf(run);
+
+    const { plan } = await run.plan();
+    const result = await run.apply();
+
+    expect(plan.steps.flatMap((step) => outcomeOf(step).settings ?? [])).toHaveLength(3);
+    expect(result, result.message).toMatchObject({ exit: 0, plan: { steps: [], differences: [] } });
+    expect(bootsOf(run).map((boots, index) => boots - (before[index] ?? 0))).toEqual([0, 1, 1, 1]);
+  });
+
+  test('keeps its own reboot in a plan that an earlier release has saved', async () => {
+    const run = await world({ at, withEnv: ['w-1'] }, { inside: (await running())(), confirmed });
+    const earlier = {
+      ...operations.apply(),
+      plan: (input: PlanInput) => planCluster({ ...input, reviewedSteps: new Set(['reboot-for-config/w-1']) }),
+    };
+
+    const { plan } = await run.using((opened) => opened.preview(earlier, new AbortController().signal));
+
+    expect(plan.steps.map(({ id }) => id)).toContain('reboot-for-config/w-1');
   });
 });
 

@@ -59,7 +59,15 @@ import {
   planManifestSync,
 } from '../kubernetes-upgrade/index.ts';
 import { blockedJoinFindings, planFormerRoles, takeoverFindings } from '../membership/index.ts';
-import { closedPortStops, planMetaWrites, planMoveEndings, planMoves, planNetworkChanges, planRenames } from '../network/index.ts';
+import {
+  closedPortStops,
+  planMetaWrites,
+  planMoveEndings,
+  planMoves,
+  planNetworkChanges,
+  planRenames,
+  withSharedReboots,
+} from '../network/index.ts';
 import { planPowerForInstalls } from '../power/index.ts';
 import {
   etcdRollbackFindings,
@@ -110,6 +118,7 @@ const PASSES: readonly Pass[] = [
   planCniSettings,
   planConfigChanges,
   planConfigReboots,
+  orderingPass(withSharedReboots),
   planDisarming,
   planManifestRestore,
   planAddonRemovals,

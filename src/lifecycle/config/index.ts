@@ -44,6 +44,7 @@ export {
   changesWithReboot,
   requestRebootConsent,
   planConfigReboots,
+  rebootForConfig,
   storeForBoot,
 } from './steps/reboot-for-config.ts';
 export { planManifestRestore } from './steps/restore-manifests.ts';

@@ -7,6 +7,7 @@ import { cancelMove, prepareMove } from './steps/prepare-move.ts';
 import { renameNode } from './steps/rename-node.ts';
 import { writeMeta } from './steps/write-meta.ts';
 
+export { withSharedReboots } from './shared-reboot.ts';
 export { closedPortStops } from './closed-ports.ts';
 export { renumberingFindings } from './changed-addresses.ts';
 export { rangeFindings } from './changed-ranges.ts';

@@ -21,7 +21,7 @@ import { canonicalConfig } from '../../../observe/machine-config/canonical.ts';
 import type { ConfigDifference } from '../../../observe/machine-config/diff.ts';
 import { hostOfUrl, isInside } from '../../../spec/ip.ts';
 import { TALOS_API_PORT } from '../../../talos-api/port.ts';
-import { changeText, isSendable, networkChanges } from '../../config/index.ts';
+import { changeText, isSendable, networkChanges, storeForBoot } from '../../config/index.ts';
 import { admitWithVoters } from '../../core/step/admit-voters.ts';
 import { changeNode, type OpenNode } from '../../core/step/change-node.ts';
 import { factDigests, offerConsent, plannedStepIds, type Draft } from '../../core/step/draft.ts';
@@ -33,17 +33,27 @@ import {
   type RecoveryArguments,
 } from '../../core/step/node-back.ts';
 import { drainAndReboot } from '../../core/step/node-power.ts';
-import { readRunningConfig, TRY_MS } from '../../core/step/send-config.ts';
+import { readRunningConfig, sendConfig, TRY_MS } from '../../core/step/send-config.ts';
 import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts';
-import { defineStep, done, due, pending, type Judgement, type Obstacle, type ObstacleContext } from '../../core/step/step-kind.ts';
-import type { ConfigChanges, NodeStep } from '../../core/step/step.ts';
+import {
+  defineStep,
+  done,
+  due,
+  pending,
+  type Judgement,
+  type Obstacle,
+  type ObstacleContext,
+} from '../../core/step/step-kind.ts';
+import type { ConfigChanges, NodeStep, Texts } from '../../core/step/step.ts';
 import { handoverConfig, hasEtcdPeers, isAnnounced, nextBootConfig } from '../hand-over.ts';
 import { dropPlatformAddress } from '../platform-address.ts';
 import { keepTriedConfig } from '../try-config.ts';
 import { admit, nodeNameOf, tryNetwork, revertedFailure } from './change-network.ts';
 import { completesControlPlane } from '../../core/step/later-rounds.ts';
+import { isTalosError } from '../../../talos-api/errors.ts';
+import { bootText, type BootChanges } from '../shared-reboot.ts';
 
-type MoveStep = NodeStep<ConfigChanges & RecoveryArguments & { from: string; to: string }>;
+type MoveStep = NodeStep<ConfigChanges & BootChanges & RecoveryArguments & { from: string; to: string }>;
 
 const FROM_DHCP = 'an address from DHCP';
 
@@ -65,13 +75,20 @@ export const moveNode = defineStep<MoveStep>({
   // Allows for a drain, a reboot, and waiting for another node's disruption.
   deadlineMs: 60 * 60_000,
   sendsConfig: 'other',
-  traits: ({ args }) => ({ sends: args.places, outage: 'move', affectsTraffic: true }),
+  traits: ({ args }) => ({
+    sends: [...args.places, ...(args.bootPlaces ?? [])],
+    outage: 'move',
+    affectsTraffic: true,
+    mayBreakAddons: args.bootPlaces !== undefined,
+  }),
   outcome: (step) => ({
     goal: 'move NODES',
     next: 'ichor talosconfig',
     does: ['drain', `move from ${step.args.from} to ${step.args.to || FROM_DHCP}`, 'reboot'],
+    settings: step.args.bootChanges,
   }),
-  describe: (step) => `move ${step.node} from ${step.args.from} to ${step.args.to || FROM_DHCP}, with a reboot`,
+  describe: (step) =>
+    `move ${step.node} from ${step.args.from} to ${step.args.to || FROM_DHCP}, with a reboot${bootText(step.args)}`,
   obstacles,
   judge,
   action: {
@@ -220,7 +237,8 @@ async function run(step: MoveStep, context: StepContext, node: OpenNode): Promis
   const objects = context.kubernetes?.()?.objects;
   if (seen === undefined || name === undefined || objects === undefined)
     return { kind: 'retry', why: 'the Kubernetes API' };
-  if (triesHandover(step, seen)) return keepHandover(step, seen, node, context);
+  const trial = sending(step, step.args.places);
+  if (triesHandover(step, seen)) return keepHandover(trial, seen, node, context);
   if (triesConfig(seen)) return keepTriedConfig(node.name, context, name);
   const [to, bootId] = [step.args.to, valueOf(seen.facts.bootId)];
   if (bootId === undefined) return { kind: 'retry', why: `${node.name} to report its boot id` };
@@ -232,7 +250,8 @@ async function run(step: MoveStep, context: StepContext, node: OpenNode): Promis
   if (isAhead) {
     const lead = async (): Promise<ActionOutcome | undefined> => {
       const [taken] = await obstacles(step, context);
-      if (taken !== undefined) throw new IchorError('refused', taken.message, { hint: `Nothing was changed. ${taken.hint}` });
+      if (taken !== undefined)
+        throw new IchorError('refused', taken.message, { hint: `Nothing was changed. ${taken.hint}` });
       const clearing = await context.clearNode();
       if (clearing.kind === 'retry') return clearing;
       // If an earlier move was not followed by a reboot, the pods still use the address from before that move.
@@ -242,16 +261,43 @@ async function run(step: MoveStep, context: StepContext, node: OpenNode): Promis
     };
     const handover = { from: step.args.from, to, isOffline: false };
     const variant = (base: string): Promise<string> => handoverConfig({ base, handover, seen }, node, context);
-    return tryNetwork(step, context, node, hasEtcdPeers(seen) ? { lead, variant } : { lead });
+    return tryNetwork(trial, context, node, hasEtcdPeers(seen) ? { lead, variant } : { lead });
   }
-  if (platformAddressSource(seen, step.args.from) !== undefined)
-    return dropPlatformAddress(step.args, seen, node, context);
+  const source = platformAddressSource(seen, step.args.from);
+  // A new address from cloud-init restarts the VM.
+  if (source === 'cloud-init') await storeBootChanges(step, seen, node, context);
+  if (source !== undefined) return dropPlatformAddress(step.args, seen, node, context);
   if (formerAddress(seen, to) === undefined) {
     await completeMove(objects, name, { signal: context.signal });
     context.expireNodes?.();
     return { kind: 'accepted' };
   }
+  await storeBootChanges(step, seen, node, context);
   return drainAndReboot(node, context);
+}
+
+/** The step as one that sends only these settings. A trial cannot have those that need a boot. */
+function sending(step: MoveStep, places: Texts): MoveStep {
+  return { ...step, args: { ...step.args, places, bootPlaces: [] } };
+}
+
+/** Stages the settings that share the reboot. If the node refuses them, it still finishes its move, and the next round reports that. */
+async function storeBootChanges(
+  step: MoveStep,
+  seen: NodeObservation,
+  node: OpenNode,
+  context: StepContext,
+): Promise<void> {
+  if (step.args.bootPlaces === undefined) return;
+  const boot = sending(step, step.args.bootPlaces);
+  try {
+    // During a handover the running config is temporary, and the one for the next boot is staged already.
+    if (handoverOf(seen) === undefined) await storeForBoot(boot, context, node);
+    else await sendConfig(node, await nextBootConfig(boot, node, context), 'staged');
+  } catch (reason) {
+    if (!(reason instanceof IchorError) || isTalosError(reason)) throw reason;
+    context.report(`${node.name} reboots without its other config changes (${reason.message})`);
+  }
 }
 
 /** The node still works through its old address, so the new one is tested by itself. */
@@ -281,7 +327,10 @@ async function keepHandover(
 }
 
 /** Finds a machine that has the new address. A refused connection also proves that one has it. */
-async function obstacles({ node, args: { to } }: MoveStep, context: Omit<ObstacleContext, 'steps'>): Promise<readonly Obstacle[]> {
+async function obstacles(
+  { node, args: { to } }: MoveStep,
+  context: Omit<ObstacleContext, 'steps'>,
+): Promise<readonly Obstacle[]> {
   const { observation, reach, signal } = context;
   const seen = nodeIn(observation, node);
   if (to === '' || seen === undefined || addressesOf(seen)?.includes(to) === true) return [];

@@ -37,8 +37,9 @@ import { defineStep, done, due, pending, type Judgement, type ObstacleContext } 
 import type { ConfigChanges, NodeStep } from '../../core/step/step.ts';
 import { completesControlPlane } from '../../core/step/later-rounds.ts';
 import { boundToName } from '../bound-to-name.ts';
+import { bootText, type BootChanges } from '../shared-reboot.ts';
 
-type RenameStep = NodeStep<ConfigChanges & RecoveryArguments & { from: string }>;
+type RenameStep = NodeStep<ConfigChanges & BootChanges & RecoveryArguments & { from: string }>;
 
 export const renameNode = defineStep<RenameStep>({
   kind: 'rename-node',
@@ -48,13 +49,18 @@ export const renameNode = defineStep<RenameStep>({
   // Allows for a drain, a reboot, and waiting for another node's disruption.
   deadlineMs: 60 * 60_000,
   sendsConfig: 'other',
-  traits: ({ args }) => ({ sends: args.places, affectsTraffic: true }),
+  traits: ({ args }) => ({
+    sends: [...args.places, ...(args.bootPlaces ?? [])],
+    affectsTraffic: true,
+    mayBreakAddons: args.bootPlaces !== undefined,
+  }),
   obstacles,
   outcome: ({ node, impact, args }) => ({
     goal: `rename ${args.from} to ${node}`,
     does: impact === 'live' ? [`delete the old Node ${args.from}`] : ['drain', `rename from ${args.from}`, 'reboot'],
+    settings: args.bootChanges,
   }),
-  describe: (step) => `rename ${step.args.from} to ${step.node}, with a reboot`,
+  describe: (step) => `rename ${step.args.from} to ${step.node}, with a reboot${bootText(step.args)}`,
   judge,
   action: {
     settleMs: 30_000,

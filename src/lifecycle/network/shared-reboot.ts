@@ -1,0 +1,31 @@
+/** A move and a rename reboot their node anyway, so they take along the settings that only a boot applies. */
+import { rebootForConfig } from '../config/index.ts';
+import { withoutSteps } from '../core/plan/plan.ts';
+import type { Draft } from '../core/step/draft.ts';
+import type { Step, Texts } from '../core/step/step.ts';
+
+/** The settings of the `reboot-for-config` step that a step replaces. */
+export type BootChanges = { bootChanges?: Texts; bootPlaces?: Texts };
+
+/** What follows "with a reboot" in a step's description. */
+export function bootText({ bootChanges }: BootChanges): string {
+  return bootChanges === undefined ? '' : ` that also applies ${bootChanges.join(', ')}`;
+}
+
+const REBOOTING_KINDS = ['move-node', 'rename-node'];
+
+export function withSharedReboots({ steps, input: { reviewedSteps } }: Draft): readonly Step[] {
+  let shared: readonly Step[] = steps;
+  for (const { id, node, args } of rebootForConfig.among(steps)) {
+    const host = steps.find(
+      (step) => step.node === node && step.impact === 'reboot' && REBOOTING_KINDS.includes(step.kind),
+    );
+    // A plan that an earlier release has saved runs as it was reviewed. New subnets of etcd need that step's own wait.
+    if (host === undefined || reviewedSteps?.has(id) === true || args.peerSubnets !== undefined) continue;
+    const taken: BootChanges = { bootChanges: args.changes, bootPlaces: args.places };
+    shared = withoutSteps(shared, (step) => step.id !== id).map((step) =>
+      step.id === host.id ? { ...step, args: { ...step.args, ...taken } } : step,
+    );
+  }
+  return shared;
+}
