@@ -93,10 +93,17 @@ describe('volumes at bring-up', () => {
 
   // @proves F3-18 F1-24
   test("a volume whose selector takes no disk fails its step in Talos' words, not the node's", async () => {
-    const lost = volume('data', size(10)).replace("'nvme'", "'scsi'");
-    const world = await simulated(lost);
+    // The plan refuses a volume without a disk, so the disk is lost during the install.
+    const world = await simulated(volume('data', size(10)));
+    const loseDisk = (): void => {
+      if (world.simulation.view('cp-1').machine.run?.config !== undefined)
+        world.simulation.fault('cp-1', { kind: 'disk-missing', disk: 'nvme0n1' });
+      else world.clock.setTimer(1000, loseDisk);
+    };
 
-    const result = await world.apply();
+    const applying = world.apply();
+    loseDisk();
+    const result = await applying;
 
     expect(result).toMatchObject({ exit: 3, message: expect.stringContaining('no disks matched selector for volume') });
     expect(result.outcomes.filter(({ kind }) => kind === 'failed').map(({ step }) => step.id)).toEqual([
@@ -106,13 +113,13 @@ describe('volumes at bring-up', () => {
   });
 
   // @proves F1-29
-  test('a disk that another system uses is not touched, and the volume says so', async () => {
+  test('a disk that another system uses is not touched, and the plan says what it holds', async () => {
     const disks = DISKS.map((disk) => (disk.name === 'nvme0n1' ? { ...disk, holds: { kind: 'ceph' as const } } : disk));
     const world = await simulated(volume('data', size(10)), { machine: (made) => ({ ...made, disks }) });
 
     const result = await world.apply();
 
-    expect(result).toMatchObject({ exit: 3, message: expect.stringContaining('1 have wrong format') });
+    expect(result).toMatchObject({ exit: 4, message: expect.stringContaining('which holds Ceph OSD') });
     expect(world.simulation.view('cp-1').machine.contents['nvme0n1']?.format).toBe('bluestore');
   });
 });
