@@ -9,6 +9,7 @@ import { LeaseLock } from '../kubernetes/lease-lock.ts';
 import type { KubernetesSession, Manifest } from '../kubernetes/port.ts';
 import { holderText, isRunOf } from '../observe/facts/holder.ts';
 import type { Observation } from '../observe/facts/observation.ts';
+import { attachedVolumesPass } from '../observe/observer/attached-volumes.ts';
 import { balancerPass } from '../observe/observer/balancer.ts';
 import { manifestsObservationPass, missingObjectsPass } from '../observe/observer/bootstrap-manifests.ts';
 import { bundlePass } from '../observe/observer/bundle.ts';
@@ -255,6 +256,7 @@ function openObserver(
     removedObjectsPass(deps.cluster),
     formerSettingsPass(deps.prunes === true, deps.notes),
     suspendedBudgetsPass(),
+    attachedVolumesPass(),
     versionOwnersPass(),
     balancerPass(deps),
     cniInGitPass(cniInGit),

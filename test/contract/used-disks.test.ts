@@ -2,6 +2,8 @@
 import { expect, test } from 'vitest';
 import { once } from '../../src/base/once.ts';
 import { operations } from '../../src/lifecycle/subjects.ts';
+import { planCluster } from '../../src/lifecycle/apply/index.ts';
+import { unread } from '../../src/observe/facts/observation.ts';
 import type { DiskDefinition } from '../../src/sim/definition.ts';
 import { volumeViews } from '../../src/sim/machine/volume-views.ts';
 import { fileOf } from '../support/cluster-shape.ts';
@@ -22,6 +24,13 @@ const DISKS: readonly DiskDefinition[] = [
   { name: 'sda', sizeBytes: 100 * GIB, transport: 'ata' },
   { ...NVME, name: 'nvme0n1', serial: 'blank' },
   { ...NVME, name: 'sdc', serial: 'longhorn', transport: 'iscsi', holds: { kind: 'linux' } },
+  {
+    ...NVME,
+    name: 'sdd',
+    wwid: 'naa.6000c29a1b2c3d4e',
+    transport: 'virtio',
+    holds: { kind: 'linux' },
+  },
   ...USED.map(([kind, name]) => ({ ...NVME, name, serial: kind, holds: { kind } })),
 ];
 
@@ -105,6 +114,78 @@ test('a whole-disk volume is not sent if two disks match, and fails on the node 
   await run.clock.advance(30_000);
 
   expect(volumeViews(machineOf(run))).toContainEqual(expect.objectContaining({ id: 'u-data', phase: 'failed' }));
+});
+
+function attach(world: OperatorWorld, nodeName: string, volumeHandle: string, attachmentMetadata = {}): void {
+  world.put('/api/v1/persistentvolumes/pv', {
+    metadata: { name: 'pv' },
+    spec: { claimRef: { namespace: 'media', name: 'photos' }, csi: { driver: 'any.example', volumeHandle } },
+  });
+  world.put('/apis/storage.k8s.io/v1/volumeattachments/a', {
+    metadata: { name: 'a' },
+    spec: { nodeName, source: { persistentVolumeName: 'pv' } },
+    status: { attached: true, attachmentMetadata },
+  });
+}
+
+const WWN_LINK = { path: '/dev/disk/by-id/wwn-0x6000c29a1b2c3d4e' };
+const ATTACHED = 'data: { disk: { wwid: naa.6000c29a1b2c3d4e }, size: 10GiB }';
+
+test.each([
+  ['its attachment', 'opaque', WWN_LINK],
+  ['its handle', 'pool/6000C29A-1B2C-3D4E', {}],
+])('a disk is not offered for erasing if %s shows it to be a persistent volume', async (_, handle, metadata) => {
+  const world = await withVolumes(ATTACHED, { confirmed: ['erase:cp-1/sdd'] });
+  attach(world, 'cp-1', handle, metadata);
+
+  const { plan } = await world.plan();
+
+  expect(plan.steps).toEqual([]);
+  expect(plan.findings).toContainEqual(
+    expect.objectContaining({ severity: 'error', message: expect.stringContaining('persistent volume media/photos') }),
+  );
+});
+
+test.each([
+  ['a volume on an unknown disk', 'cp-1', {}, [expect.stringContaining('media/photos')]],
+  ['a volume on another disk', 'cp-1', WWN_LINK, []],
+  ['a volume on another node', 'w-1', {}, []],
+])('the offer to erase a disk beside %s says what is in doubt', async (_, node, metadata, warnings) => {
+  const world = await withVolumes(on('linux'));
+  attach(world, node, 'opaque', metadata);
+
+  const { plan } = await world.plan();
+
+  expect(plan.findings.flatMap(({ rule, message }) => (rule === 'volumes-lost' ? message : []))).toEqual(warnings);
+  expect(plan.consents?.map(({ loss }) => loss.includes("may be a workload's volume"))).toEqual([warnings.length > 0]);
+});
+
+test('the offer to erase a disk says so if the attachments are unknown', async () => {
+  const world = await withVolumes(on('linux'));
+  const seen = await world.using((opened) => opened.preview(operations.apply(), new AbortController().signal));
+  const observation = { ...seen.observation, attachedVolumes: unread<never>('timeout') };
+
+  const plan = planCluster({ cluster: world.cluster, rendered: world.rendered, observation, now: 0, digest: String });
+
+  expect(plan.findings.map(({ message }) => message)).toContainEqual(expect.stringMatching(/cannot tell.*timeout/));
+  expect(plan.steps[0]?.args['destroys']).toEqual([expect.stringContaining("may be a workload's volume")]);
+});
+
+test('the offer to erase a disk names the claim of a local volume on it', async () => {
+  const world = await withVolumes(on('linux'));
+  const matchExpressions = [{ key: 'kubernetes.io/hostname', operator: 'In', values: ['cp-1'] }];
+  world.put('/api/v1/persistentvolumes/pv', {
+    metadata: { name: 'pv' },
+    spec: {
+      claimRef: { namespace: 'media', name: 'photos' },
+      local: { path: '/dev/nvme1n1p2' },
+      nodeAffinity: { required: { nodeSelectorTerms: [{ matchExpressions }] } },
+    },
+  });
+
+  const { plan } = await world.plan();
+
+  expect(plan.findings.find(({ rule }) => rule === 'volumes-lost')?.message).toContain('media/photos');
 });
 
 test('a volume that has already failed on a used disk is cured', async () => {

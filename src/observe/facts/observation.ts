@@ -3,6 +3,7 @@
  * with the reason. Nothing is assumed.
  */
 import type { HeldCniSummary } from '../../addons/git/held-cni.ts';
+import type { AttachedVolume } from '../../kubernetes/attached-volumes.ts';
 import type { BalancerReport } from '../../kubernetes/inspect-balancer.ts';
 import type { CniInstaller } from '../../kubernetes/flannel.ts';
 import type { NetworkUsers } from '../../kubernetes/network-users.ts';
@@ -71,6 +72,8 @@ export interface Observation {
   readonly suspendedBudgets?: readonly SuspendedBudget[];
   /** Argo CD and Flux objects that a run has paused to suspend a budget, and not resumed, if any. */
   readonly pausedGitOps?: readonly PausedGitOps[];
+  /** Read only in a full observation, if a node has a used disk that Talos does not use. */
+  readonly attachedVolumes?: Fact<readonly AttachedVolume[]>;
   /** The controllers in the cluster that also upgrade it, if any. */
   readonly versionOwners?: readonly VersionOwner[];
   /** Present only if the cluster file names an API load balancer that answers. */

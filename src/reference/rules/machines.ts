@@ -360,7 +360,7 @@ export const MACHINE_RULES = {
   ],
   'volume-disk-ambiguous': [
     'error or warning',
-    "Several disks match a volume's `disk`. This is an error if one of them holds other data, or the volume takes a whole disk.",
+    "Several disks match a volume's `disk`. This is an error if one of them holds other data or is a workload's volume, or the volume takes a whole disk.",
     'Use the selector that `ichor discover` shows for the disk.',
     'in-plan',
   ],

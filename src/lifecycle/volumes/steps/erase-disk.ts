@@ -32,7 +32,12 @@ export const eraseDisk = defineStep<EraseStep>({
   scope: 'node',
   reads: ['stage', 'bootId', 'disks', 'volumes'],
   deadlineMs: 10 * 60_000,
-  traits: ({ args }) => ({ destroys: args, takesNodeDown: false, drains: false }),
+  traits: ({ args }) => ({
+    destroys: args,
+    wipes: { volumes: [], disks: [args.disk] },
+    takesNodeDown: false,
+    drains: false,
+  }),
   outcome: ({ args }) => ({ goal: 'erase a disk of NODES', does: [`erase ${args.disk}`] }),
   describe: ({ node, args }) => `erase ${args.disk} of ${node}`,
   judge: (step, observation, _, accepted = 0) => judgeDisk(step, nodeIn(observation, step.node), accepted > 0),
@@ -45,7 +50,7 @@ export const eraseHeldDisk = defineStep<EraseStep>({
   reads: ['stage', 'bootId', 'disks', 'volumes', 'etcd', 'kubernetesNode'],
   readsKubernetes: true,
   deadlineMs: 45 * 60_000,
-  traits: ({ args }) => ({ destroys: args }),
+  traits: ({ args }) => ({ destroys: args, wipes: { volumes: [], disks: [args.disk] } }),
   outcome: ({ args }) => ({ goal: 'erase a disk of NODES', does: ['drain', `erase ${args.disk}`, 'reboot'] }),
   describe: ({ node, args }) => `erase ${args.disk} of ${node}, and reboot`,
   judge: judgeReset,
@@ -110,7 +115,7 @@ async function wipe(step: EraseStep, context: StepContext, node: OpenNode): Prom
   } catch (cause) {
     if (!isTalosError(cause, 'precondition-failed')) throw cause;
     throw new IchorError('refused', `Talos does not erase ${disk.devPath} of ${node.name}: ${cause.message}`, {
-      hint: `No data was lost. Stop whatever uses the disk, such as a Ceph OSD or a ZFS pool. \`ichor reset ${shellWord(node.name)} ${shellWord(disk.devPath)}\` erases it anyway, with a reboot.`,
+      hint: `No data was lost. Something uses the disk, such as a pod, a Ceph OSD or a ZFS pool: check that you mean this disk. If its data may go, stop that user, or erase it during a reboot with \`ichor reset ${shellWord(node.name)} ${shellWord(disk.devPath)}\`.`,
       cause,
     });
   }
