@@ -10,6 +10,8 @@ export interface NetworkUsers {
   readonly stateful: readonly string[];
   /** Admission webhooks that run in pods, and without whose answer no pod is created. */
   readonly webhooks: readonly string[];
+  /** The Nodes with a Ready pod on the pod network. Observations from Ichor 0.4 lack it. */
+  readonly hosts?: readonly string[];
 }
 
 /** A large cluster has thousands of pods. */
@@ -28,7 +30,13 @@ export async function readNetworkUsers(server: ObjectServer, options: Kubernetes
     policies: policies.map(({ metadata }) => `${metadata.namespace}/${metadata.name}`).toSorted(),
     stateful: [...new Set(pods.flatMap((pod) => statefulWorkloadOf(pod) ?? []))].toSorted(),
     webhooks: [...new Set([...validating, ...mutating].filter(guardsPods).map(({ metadata }) => metadata.name))],
+    hosts: [...new Set(pods.flatMap((pod) => podNetworkHostOf(pod) ?? []))].toSorted(),
   };
+}
+
+function podNetworkHostOf(live: LiveObject): string | undefined {
+  const { node, isReady } = placedPod(live);
+  return isReady && map(live, 'spec')['hostNetwork'] !== true ? node : undefined;
 }
 
 function statefulWorkloadOf(live: LiveObject): string | undefined {

@@ -274,21 +274,45 @@ test('nothing of the migration is planned while a node is off', async () => {
   expect(plan.findings).toContainEqual(expect.objectContaining({ rule: 'cni-migration-waits' }));
 });
 
+const AGENT = { hostNetwork: true, tolerations: [{ operator: 'Exists' }] };
+
+test.each(['none', 'cilium'] as const)(
+  'with cni: %s, an agent that carries no pod does not replace flannel',
+  async (cni) => {
+    const world = await edited(fileOf({ ...SMALL, cni }));
+    putWorkload(world, 'kube-system/daemonsets/kube-router', AGENT);
+    putWorkload(world, 'default/daemonsets/web');
+    await world.clock.advance(2 * 60_000);
+
+    const { exit, hint } = await world.apply();
+
+    expect(world.changes()).toEqual([]);
+    expect(await daemonSets(world)).toContain('kube-flannel');
+    expect([exit, hint]).toEqual(
+      cni === 'none'
+        ? [2, expect.stringContaining('carries all pods')]
+        : [4, expect.stringContaining('remove it first')],
+    );
+  },
+);
+
 describe('a migration by hand', () => {
   test.each([
-    { cni: 'none', isDeleted: false, hasRebooted: false, consents: confirmed, reboots: 2 },
-    { cni: 'cilium', isDeleted: false, hasRebooted: true, consents: ['interrupt:pod-network'], reboots: 0 },
-    { cni: 'none', isDeleted: true, hasRebooted: true, consents: [], reboots: 0 },
-  ] as const)('is finished with cni: $cni (flannel deleted: $isDeleted, pods moved: $hasRebooted)', async (row) => {
+    { cni: 'cilium', isDeleted: false, rebooted: [], consents: confirmed, reboots: 2 },
+    { cni: 'none', isDeleted: false, rebooted: ['w-1'], consents: confirmed, reboots: 1 },
+    { cni: 'cilium', isDeleted: false, rebooted: ['cp-1', 'w-1'], consents: ['interrupt:pod-network'], reboots: 0 },
+    { cni: 'none', isDeleted: true, rebooted: ['cp-1', 'w-1'], consents: [], reboots: 0 },
+  ] as const)('is finished with cni: $cni (flannel deleted: $isDeleted, pods moved: $rebooted)', async (row) => {
     const world = await edited(fileOf({ ...SMALL, cni: row.cni }), { confirmed: row.consents });
     const volumes = [{ name: 'cni', hostPath: { path: '/etc/cni/net.d' } }];
-    putWorkload(world, 'kube-system/daemonsets/cilium', { volumes, tolerations: [{ operator: 'Exists' }] });
+    putWorkload(world, 'kube-system/daemonsets/cilium', { volumes, ...AGENT });
+    putWorkload(world, 'default/daemonsets/web');
     const flannel = { ...SETS, name: 'kube-flannel' };
     if (row.isDeleted)
       await world.withKubernetes(async ({ objects }) =>
         objects.remove(flannel, (await objects.get(flannel))?.metadata.uid ?? ''),
       );
-    for (const node of row.hasRebooted ? world.simulation.names : []) {
+    for (const node of row.rebooted) {
       world.simulation.power(node, 'off');
       world.simulation.power(node, 'on');
     }

@@ -179,10 +179,7 @@ function whyNotApplied(node: string, difference: ConfigDifference, blockers: Cha
     case 'network':
       return whyBlocked ?? (needsConsent ? interruptReason(node) : whyNotReady);
     case 'kubernetes':
-      if (disablesFlannel(difference))
-        return (
-          whyBlocked ?? 'flannel is switched off only when Cilium replaces it (`cni: cilium`), or another CNI is ready'
-        );
+      if (disablesFlannel(difference)) return whyBlocked ?? WHY_FLANNEL_STAYS;
       if (replacesCni(difference)) return 'Ichor replaces no CNI but flannel: set the running CNI in the file';
       if (!affectsTalosManifests(difference))
         return 'this document cannot be added or deleted on a running node: keep it, and toggle it with `enabled`';
@@ -260,3 +257,6 @@ function hasWantedDisk(config: string, { facts }: NodeObservation): boolean {
   const chosen = resolveInstallDisk(config, disks);
   return chosen.kind === 'found' && chosen.disk.devPath === system.devPath;
 }
+
+const WHY_FLANNEL_STAYS =
+  'flannel is switched off only when Cilium replaces it (`cni: cilium`), or another CNI carries all pods of a node: reboot one node once that CNI is ready';

@@ -1,8 +1,10 @@
 /** Decides from an observation what is left to do of a move away from Talos' flannel. */
 import type { RunningProduct } from '../../kubernetes/addons/observe.ts';
 import { FLANNEL_AGENT, type CniInstaller } from '../../kubernetes/flannel.ts';
+import { registeredNode } from '../../observe/facts/kubernetes-nodes.ts';
 import { valueOf, type FlannelObservation, type FlannelOnNode } from '../../observe/facts/observation.ts';
 import { leavesFlannel, wantsCilium } from '../../observe/observer/flannel.ts';
+import { namedCniProduct } from '../../spec/bootstrap/roles.ts';
 import { controlPlanes } from '../../spec/model.ts';
 import { configValues } from '../../talos/config-values.ts';
 import { effectiveConfig } from '../../talos/effective/effective-config.ts';
@@ -38,7 +40,7 @@ export function cniChangeOf(draft: Draft): CniChange | undefined {
   const others = agents.filter(({ object }) => object !== FLANNEL_AGENT || !flannel.hasAgent);
   const wanted = effectiveConfig(configValues(configOf(draft, controlPlanes(cluster)[0]?.name ?? '')) ?? []).kubernetes;
   if (wanted.cni.kind === 'flannel') return flannel.begun && others.length === 0 ? { kind: 'cancellation' } : undefined;
-  const [agent] = others;
+  const agent = successorAmong(others, flannel, draft.input);
   // The user's own flannel has the same roles, files and links as Talos'.
   const hasOwnFlannel = others.some(({ product }) => product === 'flannel' || product === 'canal');
   if (hasOwnFlannel || (agent === undefined && !wantsCilium(cluster)))
@@ -49,6 +51,30 @@ export function cniChangeOf(draft: Draft): CniChange | undefined {
   const title = agent === undefined || agent.product === 'cilium' ? 'Cilium' : agent.product;
   const removesProxy = installer === 'ichor' && !wanted.kubeProxy;
   return { kind: 'migration', flannel, installer, title, agent, removesProxy, reboots };
+}
+
+/**
+ * The agent that takes flannel's place: the one that the file names, or else one that is seen to carry pods. Its name proves nothing, since
+ * several CNIs can also run beside flannel only to enforce policies.
+ */
+function successorAmong(
+  agents: readonly RunningProduct[],
+  flannel: FlannelObservation,
+  input: PlanInput,
+): RunningProduct | undefined {
+  const product = namedCniProduct(input.cluster);
+  if (product !== undefined) return agents.find((agent) => agent.product === product);
+  return flannel.begun !== undefined || hasPodsOffFlannel(flannel, input) ? agents[0] : undefined;
+}
+
+/** True if a node has Ready pods on the pod network, and none on flannel's bridge. */
+function hasPodsOffFlannel({ nodes, users, hasAgent }: FlannelObservation, { observation }: PlanInput): boolean {
+  return Object.entries(nodes).some(([name, state]) => {
+    const node = registeredNode(name, observation);
+    // Until flannel has started in this boot, the pods' status may be that of the boot before.
+    const isOff = state === 'links' || (state === 'nothing' && !hasAgent);
+    return isOff && node?.ready === true && users?.hosts?.includes(node.name) === true;
+  });
 }
 
 /** True if the file asks for flannel, and no Node has a pod network. Talos then creates flannel as soon as its config has it. */

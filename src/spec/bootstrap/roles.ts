@@ -46,6 +46,13 @@ export function cniRelease({ bootstrap }: Pick<Cluster, 'bootstrap'>): Bootstrap
   return bootstrap?.releases.find(({ provides }) => provides === 'cni');
 }
 
+/** The well-known CNI that the file names, under `network.cni` or in the chain. */
+export function namedCniProduct(cluster: Pick<Cluster, 'bootstrap' | 'network'>): string | undefined {
+  const { product = '', chart } = cniWants(cluster.network.cni) ?? {};
+  const release = chart === undefined ? cniRelease(cluster) : { name: chart.release, chart: chart.name };
+  return CNI_CHARTS.get(product) ?? (release && cniProductOf(release));
+}
+
 export function gitOpsRelease({ bootstrap }: Pick<Cluster, 'bootstrap'>): BootstrapChart | undefined {
   return bootstrap?.releases.find(({ provides }) => provides === 'flux' || provides === 'argocd');
 }
