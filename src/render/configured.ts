@@ -3,6 +3,7 @@
  * node's config is cached per cluster.
  */
 import { isBeyondTables } from '../catalog/versions.ts';
+import { clusterDnsOf, type ClusterDns } from '../spec/cluster-dns.ts';
 import type { Finding } from '../spec/finding.ts';
 import { lintConfigs, lintEachNode } from '../spec/lint/registry.ts';
 import { loadCluster, type LoadOptions, type LoadResult } from '../spec/load.ts';
@@ -56,6 +57,11 @@ export function configOf(cluster: Cluster, node: NodeSpec): EffectiveConfig | un
   const { renderer, configs } = renderCacheFor(cluster);
   if (!configs.has(node.name)) configs.set(node.name, tryRender(renderer, node));
   return configs.get(node.name);
+}
+
+export function configuredDns(cluster: Cluster): ClusterDns {
+  const configs = (nodes: readonly NodeSpec[]) => nodes.flatMap((node) => configOf(cluster, node)?.kubernetes ?? []);
+  return clusterDnsOf(configs(controlPlanes(cluster).slice(0, 1))[0], configs(representatives(cluster.nodes)));
 }
 
 /** Returns the cluster with the network settings of a control plane's rendered config, so that patches override `network` in the cluster file. */

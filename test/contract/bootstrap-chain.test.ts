@@ -5,7 +5,7 @@ import { deleteInventory, installedAddons } from '../../src/kubernetes/addons/in
 import { readHelmHistory } from '../../src/kubernetes/helm-releases.ts';
 import type { ObjectAddress } from '../../src/kubernetes/port.ts';
 import { operations } from '../../src/lifecycle/subjects.ts';
-import { CHAIN, chainWorld, helmRelease, type ChainOptions } from '../support/chain-repository.ts';
+import { CHAIN, chainWorld, DNS_VALUES, helmRelease, type ChainOptions } from '../support/chain-repository.ts';
 import type { OperatorWorld } from '../support/example-world.ts';
 import { systemDisksToken } from '../../src/lifecycle/core/consent/consent.ts';
 import { ENFORCE_LABEL } from '../../src/addons/pod-security.ts';
@@ -48,6 +48,10 @@ const AGE = await generateIdentity();
 const encryptedFor = (recipient: string): ChainOptions => ({
   ageKey: AGE.identity,
   git: { 'apps/db.sops.yaml': `kind: Secret\nsops:\n  age:\n    - recipient: ${recipient}\n` },
+});
+
+const dnsAt = (clusterIP: string): ChainOptions => ({
+  git: helmRelease('kube-system', 'coredns', { service: { clusterIP } }),
 });
 
 async function converged(keys: string, options?: ChainOptions): Promise<OperatorWorld> {
@@ -135,6 +139,8 @@ describe('a chain from Git', { timeout: 300_000 }, () => {
   const certain: readonly (readonly [string, string, ChainOptions])[] = [
     ['needs the CRD of ServiceMonitor', CHAIN.replace('prometheus, ', ''), {}],
     ["needs the cluster's DNS", CHAIN.replace('coredns, ', ''), {}],
+    ['has 10.96.0.53', CHAIN, dnsAt('10.96.0.53')],
+    ['outside the Service range', CHAIN, dnsAt('10.43.0.10')],
     ['no HelmRelease or Application coredsn', CHAIN.replace('coredns', 'coredsn'), {}],
     ['no HelmRelease or Application cilum', CHAIN.replace('cilium', 'cilum'), {}],
     ['opens none of the Secrets in Git', CHAIN, encryptedFor('age1other')],
@@ -191,7 +197,7 @@ describe('a chain from Git', { timeout: 300_000 }, () => {
 test('until the first sync, a correction in Git reaches the cluster', async () => {
   const git = {
     ...helmRelease('flux-system', 'flux-instance', { instance: { sync: { url: 'https://git.invalid/ops' } } }),
-    ...helmRelease('kube-system', 'coredns', {}, '1.20.4'),
+    ...helmRelease('kube-system', 'coredns', DNS_VALUES, '1.20.4'),
   };
   const stop = new AbortController();
   const onEvent = (event: object): void => void (JSON.stringify(event).includes('lookup git.invalid') && stop.abort());
@@ -216,7 +222,7 @@ test.each([
   '%s gets its first sync from the file, after the CNI of `network.cni`',
   async (_, tool, release, root) => {
     const keys = `gitops: { ${tool}: { repo: "https://git.example/ops" } }
-bootstrap: { crds: [prometheus], releases: [${literal('coredns')}, ${release}] }`;
+bootstrap: { crds: [prometheus], releases: [${literal('coredns', `values: ${JSON.stringify(DNS_VALUES)}`)}, ${release}] }`;
 
     expect(await get(await converged(keys, { cni: 'cilium' }), root)).toBeDefined();
   },

@@ -41,6 +41,13 @@ function workload(kind: string, name: string, image: string): object {
 }
 
 const OWN_DNS = workload('Deployment', 'coredns', 'coredns/coredns:1.12.0');
+const dnsServiceAt = (clusterIP: string): object => ({
+  apiVersion: 'v1',
+  kind: 'Service',
+  metadata: { name: 'names', namespace: 'kube-system' },
+  spec: { clusterIP, selector: { app: 'coredns' }, ports: [{ port: 53, protocol: 'UDP' }] },
+});
+const DNS_MANIFEST = [OWN_DNS, dnsServiceAt('10.96.0.10')].map((one) => JSON.stringify(one)).join('\n---\n');
 
 function inGit(version: string, values: string): WorldOptions {
   const chart = `{ name: cilium, repo: "https://helm.cilium.io", version: ${version}, releaseName: cilium, namespace: kube-system, valuesInline: { ${values} } }`;
@@ -121,7 +128,7 @@ describe('a file that can work is not stopped', () => {
   };
 
   test.each<readonly [string, readonly string[], readonly string[], WorldOptions]>([
-    ['its DNS is an inline manifest', [FLUX, manifest('Inline', `manifest: '${JSON.stringify(OWN_DNS)}'`)], [], {}],
+    ['its DNS is an inline manifest', [FLUX, manifest('Inline', `manifest: ${JSON.stringify(DNS_MANIFEST)}`)], [], {}],
     [
       'a URL may bring DNS and CRDs',
       [FLUX, remote, cilium(`values: { ${MONITOR} }`)],
@@ -146,6 +153,10 @@ describe('a file that can work is not stopped', () => {
     await expectStopped(world, operations.apply(), 'gitops-cluster');
 
     world.put('/apis/apps/v1/namespaces/kube-system/deployments/coredns', OWN_DNS);
+    world.put('/api/v1/namespaces/kube-system/services/names', dnsServiceAt('10.96.0.53'));
+    await expectStopped(world, operations.apply(), 'gitops-cluster');
+
+    world.put('/api/v1/namespaces/kube-system/services/names', dnsServiceAt('10.96.0.10'));
 
     expect(await world.apply()).toMatchObject({ exit: 0, message: 'lab is up' });
   });

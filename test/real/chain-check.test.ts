@@ -6,6 +6,7 @@ import { Forecast } from '../../src/addons/chain/forecast.ts';
 import { recipesOf } from '../../src/addons/recipes.ts';
 import { addonSources } from '../../src/app/runs/addon-sources.ts';
 import { checkChain } from '../../src/lifecycle/core/runner/check-chain.ts';
+import { configuredDns } from '../../src/render/configured.ts';
 import { CommandFolder, silentContext } from '../support/cli-in-process.ts';
 import { loadSound, SOUND } from '../support/cluster-file.ts';
 import { real } from '../support/real.ts';
@@ -68,7 +69,7 @@ for (const helm of ['helm-3', 'helm']) {
     const findings = await checkChain(recipesOf(cluster), {
       sources: addonSources(silentContext(folder.path(), env).context, cluster),
       kubernetes: cluster.kubernetes,
-      forecast: new Forecast([], true),
+      forecast: new Forecast([], configuredDns(cluster)),
       complete: async (recipe) => recipe,
       signal: new AbortController().signal,
     });

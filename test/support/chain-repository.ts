@@ -38,13 +38,20 @@ export function helmRelease(
   };
 }
 
+export const DNS_VALUES = { service: { clusterIP: '10.96.0.10' } };
+
 const REPOSITORY: Readonly<Record<string, string>> = {
   'cluster/apps.yaml': ROOT,
   ...helmRelease('kube-system', 'cilium', {
     securityContext: { privileged: true },
     prometheus: { enabled: true, serviceMonitor: { enabled: true } },
   }),
-  ...helmRelease('kube-system', 'coredns', { zone: '${ZONE}', script: '$${HOME}', label: '{{ .Release.Name }}' }),
+  ...helmRelease('kube-system', 'coredns', {
+    ...DNS_VALUES,
+    zone: '${ZONE}',
+    script: '$${HOME}',
+    label: '{{ .Release.Name }}',
+  }),
   ...helmRelease('monitoring', 'prometheus'),
   ...helmRelease('cert-manager', 'cert-manager'),
   ...helmRelease('flux-system', 'flux-operator'),

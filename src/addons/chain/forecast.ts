@@ -3,10 +3,11 @@ import { listField } from '../../base/record.ts';
 import { hasUnknownContent, mayHaveUnknownWorkloads } from '../../catalog/manifest-urls.ts';
 import { startsSync, dependsOnRepository } from '../../kubernetes/addons/first-sync.ts';
 import { definedApis, readManifests, WORKLOADS } from '../../kubernetes/addons/manifests.ts';
-import { isDnsServer } from '../../kubernetes/addons/observe.ts';
 import { isBuiltIn } from '../../kubernetes/built-in.ts';
 import { map, objects as objectsIn, text } from '../../kubernetes/objects.ts';
 import type { Manifest } from '../../kubernetes/port.ts';
+import type { ClusterDns } from '../../spec/cluster-dns.ts';
+import { isDnsService, servesClusterDns } from '../dns-service.ts';
 import { ENFORCE_LABEL } from '../pod-security.ts';
 
 /** The API groups whose CRDs a well-known operator creates when it runs. */
@@ -19,7 +20,13 @@ const OPERATOR_GROUPS: readonly (readonly [workload: RegExp, group: RegExp])[] =
 export class Forecast {
   /** Each `group/version` and `group/version/Kind` that is certain to be served. */
   readonly apis: Set<string>;
+  readonly dns: ClusterDns;
+  /** Something answers at an address that pods ask. */
   hasDns: boolean;
+  /** The first Service with port 53, wherever it is. */
+  dnsService: Manifest | undefined;
+  /** A ServiceCIDR adds to the Service range. */
+  hasOtherRanges = false;
   hasSync = false;
   /** The number of repositories that Flux is to fetch. */
   sourceCount = 0;
@@ -35,9 +42,10 @@ export class Forecast {
   readonly logins: Set<string> = new Set();
   readonly #expectedGroups: RegExp[] = [];
 
-  constructor(apis: readonly string[], hasDns: boolean) {
+  constructor(apis: readonly string[], dns: ClusterDns) {
     this.apis = new Set(apis);
-    this.hasDns = hasDns;
+    this.dns = dns;
+    this.hasDns = dns.isOfTalos;
   }
 
   add(objects: readonly Manifest[], namespace = 'default'): void {
@@ -49,7 +57,9 @@ export class Forecast {
     const workloads = objects.filter(({ kind }) => WORKLOADS.has(kind));
     const known = OPERATOR_GROUPS.filter(([name]) => workloads.some(({ metadata }) => name.test(metadata.name)));
     this.#expectedGroups.push(...known.map(([, group]) => group));
-    this.hasDns ||= workloads.some(isDnsServer) || objects.some(isDnsService);
+    this.hasDns ||= servesClusterDns(objects, this.dns);
+    this.dnsService ??= objects.find(isDnsService);
+    this.hasOtherRanges ||= objects.some(({ kind }) => kind === 'ServiceCIDR');
     this.sourceCount += objects.filter(({ kind }) => /^((Git|OCI)Repository|FluxInstance)$/.test(kind)).length;
     this.hasSync ||= objects.some(startsSync);
     this.mayHaveOtherCrds ||= this.hasSync || (known.length === 0 && objects.some(allowsCreatingCrds));
@@ -91,10 +101,6 @@ export class Forecast {
   knowsAllApis(): boolean {
     return !this.mayHaveOtherCrds && this.#expectedGroups.length === 0;
   }
-}
-
-function isDnsService(object: Manifest): boolean {
-  return object.kind === 'Service' && objectsIn(map(object, 'spec')['ports']).some(({ port }) => port === 53);
 }
 
 function allowsCreatingCrds(object: Manifest): boolean {

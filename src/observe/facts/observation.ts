@@ -530,7 +530,7 @@ export interface PlatformObservation {
   readonly foreignAddons?: readonly ForeignAddon[];
   readonly networkAgents: readonly RunningProduct[];
   readonly gitOpsTools: readonly RunningProduct[];
-  /** Whether a DNS server for pods is installed. Absent if that was not read. */
+  /** Whether a DNS server is installed at the address that pods ask. Absent if that was not read. */
   readonly hasDns?: boolean;
   /** The add-ons of the bootstrap chain that Git owns by now, installed or not. */
   readonly leftToGit?: readonly string[];

@@ -1,4 +1,5 @@
 /** Reads the add-ons that the cluster file names, and those that Ichor has installed earlier. */
+import { servesClusterDns } from '../../addons/dns-service.ts';
 import type { AddonInstaller } from '../../addons/installer.ts';
 import { isOwnObject, readLiveAddon, type LiveAddon } from '../../addons/live-addon.ts';
 import { foreignAddon, observeAddon, runningAddon } from '../../addons/observe.ts';
@@ -15,6 +16,7 @@ import {
 } from '../../kubernetes/addons/observe.ts';
 import { ownerOf, type Owner } from '../../kubernetes/addons/owner.ts';
 import type { KubernetesSession, LiveObject } from '../../kubernetes/port.ts';
+import { configuredDns } from '../../render/configured.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { read, unread, type Fact, type PlatformObservation } from '../facts/observation.ts';
 import type { Digest } from '../machine-config/digest.ts';
@@ -66,9 +68,11 @@ export async function readPlatform(
 ): Promise<PlatformObservation> {
   const { cluster, addons } = deps;
   const { objects: server } = session;
-  const [workloads, installed] = await Promise.all([
+  const dns = configuredDns(cluster);
+  const [workloads, installed, services] = await Promise.all([
     listWorkloads(server, { signal }),
     installedAddons(server, { signal }),
+    dns.isOfTalos ? undefined : server.list({ apiVersion: 'v1', plural: 'services' }, { signal }),
   ]);
   const written = recipesOf(cluster);
   const { sync, leftToGit } = await readChainOwnership(server, written, installed, signal);
@@ -104,7 +108,8 @@ export async function readPlatform(
     addons: found.flatMap(({ own }) => own ?? []),
     ...(foreignAddons.length > 0 && { foreignAddons }),
     ...(leftToGit.length > 0 && { leftToGit }),
-    hasDns: workloads.some(isDnsServer),
+    // Talos creates the Service of its CoreDNS together with the Deployment.
+    hasDns: services === undefined ? workloads.some(isDnsServer) : servesClusterDns([...services, ...workloads], dns),
     ...runningProducts(workloads, (workload) => ownerAmong(live, workload)),
   };
 }

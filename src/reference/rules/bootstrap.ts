@@ -37,13 +37,13 @@ export const BOOTSTRAP_RUN_RULES = {
   ],
   'bootstrap-without-dns': [
     'warning',
-    'Neither Talos nor the chain installs a DNS server, so the GitOps tool cannot sync.',
-    'Add your DNS chart to `bootstrap.releases`.',
+    "Neither Talos nor the chain has a DNS Service at the kubelet's `clusterDNS`, so the GitOps tool cannot sync.",
+    'Add your DNS chart to `bootstrap.releases`, and give its Service that address.',
     { breaks: ['addon-install'] },
   ],
   'bootstrap-fails': [
     'warning',
-    'An item of the chain cannot be decrypted, is not in Git, is refused by its chart, or has pods or a sync that cannot start.',
+    'An item of the chain cannot be decrypted, is not in Git, is refused by its chart, or has pods, a Service or a sync that cannot start.',
     "Follow the finding's hint.",
     { breaks: ['addon-install', 'addon-update'] },
   ],

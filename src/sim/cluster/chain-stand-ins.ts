@@ -1,5 +1,6 @@
 /** Stand-ins for the charts of a bootstrap chain, chosen by their role and by words in their names. */
 import { at, textAt, type Tree } from '../machine/tree.ts';
+import { dnsService } from './dns-address.ts';
 import { controller, definition, deployment, documents, fluxDefinitions, standInManifests } from './stand-ins.ts';
 
 export interface ChainChart {
@@ -31,7 +32,13 @@ export function chainStandIn({ role, release, chart, namespace, values }: ChainC
   return documents([
     ...knownDefinitions(name),
     ...(/\bcrds?\b/.test(name) ? [] : [deployment(release, namespace, labels)]),
+    ...(labels === undefined ? [] : [dnsService(release, namespace, labels, clusterIpIn(values))]),
   ]);
+}
+
+/** Charts keep the address of their Service under different keys. */
+function clusterIpIn(values: Tree): string | undefined {
+  return /"clusterIPs?":\[?"([^"]+)"/i.exec(JSON.stringify(values))?.[1];
 }
 
 /** The chart's `crds/` folder. */

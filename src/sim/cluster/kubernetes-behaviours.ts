@@ -142,7 +142,7 @@ export const KUBERNETES_BEHAVIOURS: readonly Behaviour[] = [
   },
   {
     name: 'gitops-needs-dns',
-    what: 'Argo CD and Flux do not sync without a DNS server. Flux also needs a branch, and with its published manifest the domain cluster.local. A manifest behind an unknown URL is taken to bring a DNS server and CRDs.',
+    what: 'Argo CD and Flux do not sync without a DNS server whose Service has the kubelet’s `clusterDNS`. The stand-in of a DNS chart takes that address from a `clusterIP` in its values. Talos’ own CoreDNS has no Service object. Flux also needs a branch, and with its published manifest the domain cluster.local. A manifest behind an unknown URL is taken to bring a DNS server and CRDs.',
     mark: 'assumed',
     source: 'the controllers of both tools reach one another by the names of their Services',
   },

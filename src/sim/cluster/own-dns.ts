@@ -1,5 +1,6 @@
 /** A stand-in for the DNS server that the owner of a cluster without Talos' CoreDNS installs. */
 import type { Turn } from '../machine/turn.ts';
+import { dnsService, podDnsOf } from './dns-address.ts';
 import { parseObjectPath } from './kinds.ts';
 import { writeObject } from './written-objects.ts';
 
@@ -14,4 +15,8 @@ export function installOwnDns(turn: Turn): void {
     spec: { replicas: 1, selector: { matchLabels: labels }, template: { metadata: { labels }, spec: pod } },
   };
   if (path !== undefined) writeObject(turn, path, JSON.stringify(deployment));
+  const { address, isOfService } = podDnsOf(turn.world);
+  const servicePath = parseObjectPath('/api/v1/namespaces/kube-system/services/dns');
+  const service = dnsService('dns', 'kube-system', labels, isOfService ? address : undefined);
+  if (servicePath !== undefined) writeObject(turn, servicePath, JSON.stringify(service));
 }

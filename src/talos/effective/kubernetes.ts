@@ -21,6 +21,8 @@ export interface EffectiveKubernetes {
   /** The UDP port of flannel's tunnel; absent for a backend without one. */
   readonly flannelPort?: number;
   readonly coreDns: boolean;
+  /** The name servers that the kubelet gives to pods. Absent for Talos' default, the tenth address of each Service range. */
+  readonly clusterDns?: readonly string[];
   /** The control plane is tainted against workloads. */
   readonly taintsControlPlane: boolean;
   /** Set only if documents configure the API server; otherwise Talos supplies defaults. `authorizers` lists their types. */
@@ -81,6 +83,7 @@ export function effectiveKubernetes(config: ConfigDocuments): EffectiveKubernete
     cni: cniOf(config),
     ...optional('flannelPort', flannelPortOf(one('KubeFlannelCNIConfig'))),
     coreDns: valueAt(cluster, 'coreDNS', 'disabled') !== true && one('KubeCoreDNSConfig')['enabled'] !== false,
+    ...optional('clusterDns', clusterDnsOf(config, parts.kubelet)),
     taintsControlPlane: config.has('KubeNodeConfig')
       ? CONTROL_PLANE in mapAt(one('KubeNodeConfig'), 'taints')
       : (cluster['allowSchedulingOnControlPlanes'] ?? cluster['allowSchedulingOnMasters']) !== true,
@@ -127,6 +130,17 @@ function taintsOf({ legacy, one }: ConfigDocuments, kubelet: EffectiveComponent)
     return { key, value, effect, isFromKubelet: true };
   });
   return [...ofTalos, ...ofArgument, ...ofConfig];
+}
+
+/** The kubelet's argument overrides its config, which overrides Talos' own key. */
+function clusterDnsOf({ legacy, one }: ConfigDocuments, kubelet: EffectiveComponent): readonly string[] | undefined {
+  const servers = firstNonEmpty(
+    (kubelet.args['cluster-dns'] ?? []).flatMap((list) => list.split(',')),
+    textsAt(kubelet.config, 'clusterDNS'),
+    textsAt(legacy, 'machine', 'kubelet', 'clusterDNS'),
+    textsAt(one('KubeletConfig'), 'clusterDNS'),
+  );
+  return servers.length === 0 ? undefined : servers;
 }
 
 function manifestsOf({ legacy, all }: ConfigDocuments): readonly string[] {

@@ -6,7 +6,7 @@ import { recipeFromGit, recipesOf } from '../../../addons/recipes.ts';
 import type { AddonSources } from '../../../addons/sources.ts';
 import { servedApis } from '../../../kubernetes/addons/kinds.ts';
 import type { PlatformObservation } from '../../../observe/facts/observation.ts';
-import { configOf } from '../../../render/configured.ts';
+import { configOf, configuredDns } from '../../../render/configured.ts';
 import { leavesCniToUser } from '../../../spec/bootstrap/roles.ts';
 import type { Finding } from '../../../spec/finding.ts';
 import { controlPlanes } from '../../../spec/model.ts';
@@ -100,7 +100,8 @@ async function startForecast(
   const session = platform && tools.kubernetes?.();
   const served = session && (await servedApis(session.objects, { signal }).catch(() => undefined));
   const configs = controlPlanes(cluster).flatMap((node) => configOf(cluster, node)?.kubernetes ?? []);
-  const forecast = new Forecast(served ?? [], platform?.hasDns === true || configs.some(({ coreDns }) => coreDns));
+  const forecast = new Forecast(served ?? [], configuredDns(cluster));
+  forecast.hasDns ||= platform?.hasDns === true;
   const config = rendered.get(controlPlanes(cluster)[0]?.name ?? '')?.config ?? '';
   const exempt = platform === undefined ? podSecurityExemptions(documentsOf(configValues(config) ?? [])) : undefined;
   forecast.privilegedNamespaces = exempt && new Set(exempt);

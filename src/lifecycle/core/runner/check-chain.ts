@@ -14,6 +14,8 @@ import { installsRelease, type Recipe } from '../../../addons/recipe.ts';
 import { wantedVersion } from '../../../addons/release-changes.ts';
 import type { AddonSources } from '../../../addons/sources.ts';
 import type { Forecast } from '../../../addons/chain/forecast.ts';
+import { clusterIpsOf, isDnsService } from '../../../addons/dns-service.ts';
+import { isInServiceRange } from '../../../spec/cluster-dns.ts';
 import { ENFORCE_LABEL, needsPrivileges } from '../../../addons/pod-security.ts';
 import { secretManifest } from '../../../addons/secrets.ts';
 
@@ -37,6 +39,7 @@ export async function checkChain(recipes: readonly Recipe[], check: ChainCheck):
   const findings: Finding[] = [];
   const sync = recipes.find(({ onlySyncs }) => onlySyncs);
   let toolNamespace = sync?.source.namespace;
+  let dnsOwner: Recipe | undefined;
   for (const written of recipes) {
     const found: Finding[] = [];
     let recipe = written;
@@ -53,8 +56,9 @@ export async function checkChain(recipes: readonly Recipe[], check: ChainCheck):
     }
     if (recipe.name === 'gitops') found.push(...syncFindings(recipe, toolNamespace, check.forecast));
     findings.push(...found.map((finding) => ({ ...finding, addon: written.name })));
+    dnsOwner ??= check.forecast.dnsService && recipe;
   }
-  return findings;
+  return [...findings, ...missingDnsFindings(recipes, dnsOwner, check.forecast)];
 }
 
 async function render(
@@ -98,6 +102,7 @@ function addToForecast(recipe: Recipe, { crds, objects }: Rendered, forecast: Fo
     ...findings,
     ...podSecurityFindings(recipe, installed, forecast),
     ...secondDnsFindings(recipe, installed, forecast),
+    ...serviceRangeFindings(recipe, installed, forecast),
   ];
 }
 
@@ -142,6 +147,62 @@ function secondDnsFindings(
       certain: 'in-new-cluster',
       message,
       hint: "Turn Talos' CoreDNS off with a patch, or remove the release.",
+    },
+  ];
+}
+
+function serviceRangeFindings({ title }: Recipe, objects: readonly Manifest[], forecast: Forecast): readonly Finding[] {
+  const { dns, hasOtherRanges } = forecast;
+  return objects.flatMap((service): readonly Finding[] => {
+    const ip =
+      service.kind === 'Service' ? clusterIpsOf(service).find((one) => !isInServiceRange(one, dns)) : undefined;
+    if (ip === undefined || hasOtherRanges) return [];
+    const asked = isDnsService(service) ? dns.addresses.find((one) => isInServiceRange(one, dns)) : undefined;
+    const advice = asked === undefined ? 'an address of that range' : `${asked} if it is the cluster's DNS`;
+    return [
+      {
+        ...FAILS,
+        // A running cluster may have a ServiceCIDR.
+        certain: 'in-new-cluster',
+        message: `the Service ${service.metadata.name} of ${title} has the address ${ip}, outside the Service range ${dns.serviceRanges.join(', ')}`,
+        hint: `Set its \`clusterIP\` to ${advice}.`,
+      },
+    ];
+  });
+}
+
+/** `owner` is the first recipe with a Service on port 53. Without a first sync the install succeeds, and the user may add a DNS server later. */
+function missingDnsFindings(
+  recipes: readonly Recipe[],
+  owner: Recipe | undefined,
+  { dns, hasDns, hasSync, hasTalosDns, dnsService, mayHaveOtherWorkloads, hasOtherRanges }: Forecast,
+): readonly Finding[] {
+  const sync = hasSync ? recipes.find(({ name }) => name === 'gitops') : undefined;
+  const affected = sync ?? owner;
+  if (affected === undefined || hasDns || mayHaveOtherWorkloads) return [];
+  const own = dnsService === undefined ? [] : clusterIpsOf(dnsService);
+  // The finding about the Service's range says it all, and stops a new cluster.
+  if (!hasOtherRanges && own.some((ip) => !isInServiceRange(ip, dns))) return [];
+  const [asked] = dns.addresses;
+  const lead = sync === undefined ? 'pods will resolve no names' : `${sync.title} needs the cluster's DNS`;
+  const base = {
+    ...byRule('bootstrap-without-dns'),
+    addon: affected.name,
+    ...(sync && { certain: 'always' as const }),
+  };
+  if (dnsService === undefined)
+    return [
+      {
+        ...base,
+        message: `${lead}, but neither Talos nor a release of the chain has a DNS Service at ${asked}, the kubelet's \`clusterDNS\``,
+        hint: `Add your DNS chart to \`bootstrap.releases\` after the CNI, or ${hasTalosDns ? 'remove `clusterDNS`' : 'leave CoreDNS on'}.`,
+      },
+    ];
+  return [
+    {
+      ...base,
+      message: `${lead}: the kubelet's \`clusterDNS\` is ${asked}, but the Service ${dnsService.metadata.name} has ${own.join(', ') || 'no fixed address'}`,
+      hint: `Set the \`clusterIP\` of that Service to ${asked}.`,
     },
   ];
 }
@@ -208,7 +269,7 @@ function needsPodNetwork(object: Manifest): boolean {
 }
 
 function syncFindings(recipe: Recipe, toolNamespace: string | undefined, forecast: Forecast): readonly Finding[] {
-  const { title, objects, source, product, onlySyncs } = recipe;
+  const { objects, source, product, onlySyncs } = recipe;
   const findings: Finding[] = [];
   // Argo CD reads Applications only in its own namespace.
   if (
@@ -230,13 +291,6 @@ function syncFindings(recipe: Recipe, toolNamespace: string | undefined, forecas
     ),
   );
   findings.push(...syncStartFindings(recipe, forecast));
-  if (forecast.hasSync && !forecast.hasDns && !forecast.mayHaveOtherWorkloads)
-    findings.push({
-      ...byRule('bootstrap-without-dns'),
-      certain: 'always',
-      message: `${title} needs the cluster's DNS, but Talos' CoreDNS is off and no release of the chain has a DNS server`,
-      hint: 'Add your DNS chart to `bootstrap.releases` after the CNI, or leave CoreDNS on.',
-    });
   return findings;
 }
 
