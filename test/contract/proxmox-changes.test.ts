@@ -28,7 +28,7 @@ const file = ({
 name: small
 endpoint: https://10.0.4.101:6443
 talos: ${talos}
-kubernetes: v1.36.3
+kubernetes: ${talos.startsWith('v1.11') ? 'v1.34.3' : 'v1.36.3'}
 network: { subnet: 10.0.4.0/24, gateway: 10.0.4.1 }
 scheduling: true
 platform: nocloud
@@ -85,6 +85,26 @@ test('disks, USB devices, start order and tags change without a reboot, and a vo
   expect(Object.values(machine().contents).flatMap(({ partitions }) => partitions.map(({ label }) => label))).toContain(
     'u-data',
   );
+});
+
+test.each(['v1.11.6', 'v1.13.8'])('a larger disk ends with the reboot that it needs on Talos %s', async (talos) => {
+  const { edited } = await running({ talos });
+  const world = await edited({ worker: 'disk: 60GiB' });
+
+  expect(await world.apply()).toMatchObject({ exit: 0, next: 'ichor reboot w-1' });
+  const isReminded = (await world.plan()).plan.findings.some(({ rule }) => rule === 'volume-grows');
+  expect(isReminded).toBe(talos !== 'v1.11.6');
+
+  expect(await world.work({ verb: 'reboot', node: 'w-1' })).toMatchObject({ exit: 0 });
+  expect((await world.apply()).next).toBeUndefined();
+});
+
+test.each(['20GiB', '80%'])('a larger disk needs no reboot if EPHEMERAL is limited to %s', async (maxSize) => {
+  const { edited } = await running({ node: `volumes: { EPHEMERAL: { maxSize: ${maxSize} } }` });
+
+  const { exit, next } = await (await edited({ worker: 'disk: 60GiB' })).apply();
+
+  expect([exit, next]).toEqual([0, undefined]);
 });
 
 test('cores, memory, a PCI device and a TPM wait for the consent to a reboot, and then take one stop', async () => {

@@ -83,6 +83,9 @@ function planCreation({ id, minSizeBytes, maxSizeBytes }: WantedVolume): VolumeC
   };
 }
 
+/** Talos leaves a partition alone unless it can gain more than this. */
+const MIN_GROWTH_BYTES = 2n ** 20n;
+
 function planVolumeChange(now: PresentVolume, want: WantedVolume, node: VolumeOwner): VolumeChange | undefined {
   const reasons = reasonsToRecreate(now, want);
   if (reasons.length > 0)
@@ -100,8 +103,8 @@ function planVolumeChange(now: PresentVolume, want: WantedVolume, node: VolumeOw
     return { kind: 'grow', id: now.id, text };
   }
   const free = now.freeBehindBytes ?? 0n;
-  if (free === 0n) return undefined;
   const reached = target !== undefined && target < now.sizeBytes + free ? target : now.sizeBytes + free;
+  if (reached - now.sizeBytes <= MIN_GROWTH_BYTES) return undefined;
   return {
     kind: 'grow',
     id: now.id,

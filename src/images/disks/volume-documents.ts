@@ -15,6 +15,8 @@ export interface DeclaredVolume {
   /** Absent if the size is unset or relative (`80%`, `-10GiB`). */
   readonly minSizeBytes?: bigint;
   readonly maxSizeBytes?: bigint;
+  /** The maximum is relative, so only Talos knows whether the volume has reached it. */
+  readonly hasRelativeMax?: true;
   readonly grow: boolean;
   readonly filesystem?: string;
   readonly isEncrypted: boolean;
@@ -58,6 +60,7 @@ function volumeOf(document: Tree): readonly DeclaredVolume[] {
       ...(match === undefined ? {} : { match }),
       ...sizeAt(provisioning, 'minSize', 'minSizeBytes'),
       ...sizeAt(provisioning, 'maxSize', 'maxSizeBytes'),
+      ...(/^-|%$/.test(textAt(provisioning, 'maxSize') ?? '') && { hasRelativeMax: true }),
       grow: provisioning['grow'] === true || (known.kind === 'system' && provisioning['grow'] !== false),
       // The file system that Talos uses for a user volume by default.
       ...(known.kind === 'user' ? { filesystem: filesystem ?? 'xfs' } : {}),
@@ -94,4 +97,16 @@ export function volumeIdOf(document: string): string | undefined {
   const [kind, name] = document.split('/');
   const [, known] = Object.entries(KINDS).find(([one]) => one === kind) ?? [];
   return known === undefined || name === undefined ? undefined : `${known.prefix}${name}`;
+}
+
+/** EPHEMERAL exists on every node. Without a config document, it takes all free space of the system disk. */
+export function defaultEphemeral(isEncrypted: boolean): DeclaredVolume {
+  return {
+    id: 'EPHEMERAL',
+    document: 'VolumeConfig/EPHEMERAL',
+    kind: 'system',
+    type: 'partition',
+    grow: true,
+    isEncrypted,
+  };
 }

@@ -21,6 +21,7 @@ import { traitsOf } from '../core/step/step-kind.ts';
 import { keepDrained, recordInstallers } from '../talos-upgrade/index.ts';
 import { rebuildMarkOn, clearEndingNote, writeEndingNote, removeMarks, type RebuildScope } from '../teardown/index.ts';
 import { awaitEffects } from './await-effects.ts';
+import { withRebootForGrowth } from './growing-volumes.ts';
 import { endBeforeTransport, powersClusterOff, refusePartialMove } from './move-house.ts';
 import { validateOnNodes } from './node-validation.ts';
 import { planCluster } from './planner.ts';
@@ -59,7 +60,7 @@ export function converge({ nodes, rebuilds }: ConvergeWork = {}): Operation {
       if (powersClusterOff(run.plan)) return endBeforeTransport(run);
       const ending = await finishRun(run, { nodes, rebuilds });
       if ([0, ERROR_CODES['changes-pending'].exit].includes(ending.exit)) await endRebuild(run, { nodes, rebuilds });
-      return withKubeconfigHint(run, ending);
+      return withKubeconfigHint(run, withRebootForGrowth(run, ending));
     },
   };
 }

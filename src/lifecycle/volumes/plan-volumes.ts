@@ -6,6 +6,7 @@ import { decimalAndBinarySize } from '../../base/byte-size.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import {
   declaredVolumes,
+  defaultEphemeral,
   isVolumeDocument,
   volumeIdOf,
   type DeclaredVolume,
@@ -230,10 +231,21 @@ function otherDiskFindings(
   ];
 }
 
-function growingVolumeFindings({ node }: VolumeWork, needs: readonly VolumeNeed[]): readonly Finding[] {
-  return needs.flatMap(({ change }) =>
-    change?.kind === 'grow'
-      ? [findingAboutNode(node, { ...byRule('volume-grows'), message: `${node.name}: ${change.text}` })]
+/** Includes EPHEMERAL without a document, which has room to grow once its disk is enlarged. */
+function growingVolumeFindings({ node, observed }: VolumeWork, needs: readonly VolumeNeed[]): readonly Finding[] {
+  const isEncrypted = valueOf(observed.facts.volumes)?.find(({ id }) => id === 'EPHEMERAL')?.isEncrypted === true;
+  const ephemeral = defaultEphemeral(isEncrypted);
+  const config = valueOf(observed.facts.config);
+  const isDefault =
+    config?.differences.every(({ document }) => document !== ephemeral.document) === true &&
+    needs.every(({ volume }) => volume.id !== ephemeral.id);
+  return [...needs, ...(isDefault ? volumeNeeds(node, observed, [ephemeral]) : [])].flatMap(({ volume, change }) =>
+    change?.kind === 'grow' && volume.hasRelativeMax !== true
+      ? findingAboutNode(node, {
+          ...byRule('volume-grows'),
+          message: `${node.name}: ${change.text}`,
+          hint: `\`ichor reboot ${shellWord(node.name)}\` does that now.`,
+        })
       : [],
   );
 }

@@ -4,7 +4,7 @@
  */
 import { IchorError } from '../../base/errors.ts';
 import { wipeProcedure } from '../../images/disks/volume-changes.ts';
-import { declaredVolumes, type DeclaredVolume } from '../../images/disks/volume-documents.ts';
+import { declaredVolumes, defaultEphemeral, type DeclaredVolume } from '../../images/disks/volume-documents.ts';
 import type { NodeSpec } from '../../spec/model.ts';
 import { draftOf, type PlanInput } from '../core/step/draft.ts';
 import { valueOf, type NodeObservation, type ObservedVolume } from '../../observe/facts/observation.ts';
@@ -42,7 +42,9 @@ export function findWipeTarget(input: PlanInput, node: NodeSpec, name: string): 
       hint: ids.length === 0 ? 'It has none.' : `It has ${[...new Set(ids)].join(', ')}.`,
     });
   const present = volumes.value.find((volume) => volume.id === id);
-  const own = declared.find((volume) => volume.id === id) ?? (id === 'EPHEMERAL' ? ephemeralOf(present) : undefined);
+  const own =
+    declared.find((volume) => volume.id === id) ??
+    (id === 'EPHEMERAL' ? defaultEphemeral(present?.isEncrypted === true) : undefined);
   return {
     node,
     observed,
@@ -91,18 +93,6 @@ const KINDS = {
   s: ['SwapVolumeConfig', 'swap'],
   u: ['UserVolumeConfig', 'user'],
 } as const;
-
-/** EPHEMERAL exists on every node, even without a config document. */
-function ephemeralOf(present: ObservedVolume | undefined): DeclaredVolume {
-  return {
-    id: 'EPHEMERAL',
-    document: 'VolumeConfig/EPHEMERAL',
-    kind: 'system',
-    type: 'partition',
-    grow: true,
-    isEncrypted: present?.isEncrypted === true,
-  };
-}
 
 /** A placeholder declaration for a volume that is no longer declared. Its former settings do not matter, because its partition is removed. */
 function undeclaredVolume(id: string): DeclaredVolume {

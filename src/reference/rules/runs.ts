@@ -352,7 +352,7 @@ export const RUN_RULES = {
     'Apply the config changes to the control planes first.',
     'in-plan',
   ],
-  'volume-grows': ['notice', 'A volume grows at the next boot.', 'Nothing to do.'],
+  'volume-grows': ['notice', 'A volume grows at the next boot.', 'Reboot the node if you need the space now.'],
   'pods-pinned': [
     'warning',
     "Pods are pinned to the node's old name. It stops the run.",

@@ -52,7 +52,7 @@ export const changeVm = defineStep<ChangeStep>({
   deadlineMs: 30 * 60_000,
   traits: () => ({ isRoutine: true }),
   describe: ({ node, args }) => `change the VM of ${node} while it runs: ${args.changes.join(', ')}`,
-  outcome: ({ args }) => ({ does: [], goal: 'change VMs', settings: settingsOf(args.changes) }),
+  outcome: ({ args }) => ({ does: [], goal: 'change VMs', settings: settingsOf(args.changes.map(withGrowthNote)) }),
   judge: (step, observation, _, accepted = 0) =>
     judgeVm(step, observation, (machine) => {
       const left = remainingDifferences(step, machine);
@@ -116,6 +116,15 @@ function settingsOf(changes: Texts): Texts {
   return changes.map((change) => `VM ${change}`);
 }
 
+/** True for a change such as `disk: 20 GiB -> 60 GiB`. A new disk changes from `none`. */
+export function growsDisk(change: string): boolean {
+  return /^disk(s\.\S+)?: \d/.test(change);
+}
+
+function withGrowthNote(change: string): string {
+  return growsDisk(change) ? `${change} (volumes grow only at a reboot)` : change;
+}
+
 function remainingDifferences({ args }: ChangeStep, { differences }: FoundMachine): FoundMachine['differences'] {
   return differences.filter(({ key }) => args.keys.includes(key));
 }
@@ -130,7 +139,7 @@ function dueOnce({ node, args }: ChangeStep, accepted: number): Judgement {
 }
 
 function inEffect({ args }: ChangeStep): Judgement {
-  return done(`in effect: ${args.changes.join(', ')}`);
+  return done(`${args.changes.some(growsDisk) ? 'set in Proxmox' : 'in effect'}: ${args.changes.join(', ')}`);
 }
 
 function judgeNodeRecovered(step: DisruptiveStep, observation: Observation): Judgement {
