@@ -78,7 +78,7 @@ import {
   planUpgrades,
   planInstallerName,
 } from '../talos-upgrade/index.ts';
-import { afterVmChanges, hostFindings, planVmChanges } from '../vms/index.ts';
+import { afterVmChanges, hostFindings, planIsoEjection, planVmChanges } from '../vms/index.ts';
 import { planVolumes, volumesAroundReboots } from '../volumes/index.ts';
 import { differencesOf } from './differences.ts';
 import { endpointGapFindings } from './endpoint-gaps.ts';
@@ -138,6 +138,7 @@ const PASSES: readonly Pass[] = [
   planCniMigration,
   planKubernetesStage,
   forEachNode((draft, { name }) => foreignStagingFindings(draft, name)),
+  forEachNode(planIsoEjection),
   forEachNode(noTimeFindings),
   forEachNode(missingHardwareFindings),
   ciliumKernelFindings,

@@ -29,8 +29,10 @@ export function planArrival(draft: Draft, node: NodeSpec): void {
   const isVirtual = node.proxmox !== undefined;
   planMachine(draft, node, observed);
   if (observed.reached.kind === 'unreachable') {
+    const { vm } = draft.inventory.binding(node.name);
     reachNode.add(draft, {
       node: node.name,
+      args: { lacksIso: vm.kind === 'managed' ? vm.machine.hasEmptyDrive : undefined },
       because: observed.reached.why,
       facts: [reachedDigest(draft, observed)],
       waitsFor: plannedStepIds(draft, [

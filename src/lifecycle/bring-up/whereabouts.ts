@@ -66,7 +66,12 @@ export function pendingReturn(node: string, observed: NodeObservation | undefine
 const SILENCE_MS = 15 * 60_000;
 
 /** Describes the wait for a machine that this run has not reached yet. An earlier run may have configured it. */
-export function pendingFirstAnswer(node: string, observed: NodeObservation | undefined, now: number): Wait {
+export function pendingFirstAnswer(
+  node: string,
+  observed: NodeObservation | undefined,
+  now: number,
+  hintIfSilent?: string,
+): Wait {
   const reached = observed?.reached;
   const { away = [], why = 'not observed yet', hint } = reached?.kind === 'unreachable' ? reached : {};
   const last = away.at(-1);
@@ -85,6 +90,7 @@ export function pendingFirstAnswer(node: string, observed: NodeObservation | und
     ...waitFor(
       `${node} to answer (${why})`,
       hint ??
+        hintIfSilent ??
         'Is it powered on and booted into Talos? `ichor discover` lists what answers on the network; `--at NODE=IP` gives its current address, and with `network.subnet` Ichor looks for it.',
     ),
     patienceMs: SILENCE_MS,

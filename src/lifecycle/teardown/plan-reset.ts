@@ -13,6 +13,7 @@ import { GIVE_UP_HINT } from '../core/plan/invariants.ts';
 import { configOf, factDigests, type Draft } from '../core/step/draft.ts';
 import { ESTIMATES_MS } from '../core/step/estimates.ts';
 import { captureBootState, refuseRiskyBoot } from '../power/index.ts';
+import { planIsoInsertion } from '../vms/index.ts';
 import { findTarget, SYSTEM_VOLUMES, type Target } from './reset-target.ts';
 import { resetNode, type ResetEnd } from './steps/reset-node.ts';
 
@@ -86,6 +87,7 @@ export function planReset(draft: Draft, work: ResetWork): readonly Finding[] {
     impact: 'destroys',
     preconditions: ['the other control planes are up', 'etcd keeps quorum without this node'],
     facts: factDigests(draft, seen, ['bootId', 'disks']),
+    waitsFor: target.systemDisk ? planIsoInsertion(draft, name) : [],
     waitingFor: end === 'off' ? `${name} to be off` : `${name} to come up again`,
     estimateMs: rebootMs,
   });

@@ -2,6 +2,7 @@
 import { IchorError } from '../../base/errors.ts';
 import { awaitPower, edit, requireVm, stop, update } from './calls.ts';
 import { checkBridges } from './cards.ts';
+import { emptyDriveOf, installDriveOf, isoOptions } from './cd-drive.ts';
 import { checkMappings } from './devices.ts';
 import { ownedVolumes } from './disks.ts';
 import { refuseIfChanged, whyNotPlanned, whyNotSame, type PlannedVm } from './guard.ts';
@@ -99,6 +100,29 @@ export async function changeCold(work: VmContext, planned: PlannedChange, guest:
 async function checkDevices({ session, vm, signal }: VmContext, { host, edits }: VmReading): Promise<void> {
   if (edits.some(({ key }) => key === 'hostpci' || key === 'usb')) await checkMappings(session, { host, vm }, signal);
   if (edits.some(({ property }) => property === 'mtu')) await checkBridges(session, { host, vm }, signal);
+}
+
+/** Empties the drive while the VM runs. Leaves any other ISO alone. */
+export async function ejectIso(work: VmContext): Promise<VmOutcome> {
+  const reading = await requireVm(work);
+  const { machine, config } = reading;
+  refuseIfChanged(work, machine.isOurs && !machine.isCopy ? undefined : 'it is not the VM that Ichor has marked');
+  const [drive, locked] = [installDriveOf(config), retryIfLocked(reading)];
+  if (drive !== undefined && locked === undefined)
+    await update(work, reading, { set: isoOptions(config['description'], drive, undefined) });
+  return locked ?? ACCEPTED;
+}
+
+/** Puts the node's ISO into the empty drive while the VM runs. The host downloads it if necessary. */
+export async function insertIso(work: VmContext, planned: VmIdentity): Promise<VmOutcome> {
+  const { host } = await readVerifiedVm(work, planned);
+  const iso = await work.provideImage(host);
+  const reading = await readVerifiedVm(work, planned);
+  if (reading.host !== host) return { kind: 'retry', why: `the ISO to be on ${reading.host}, where the VM is now` };
+  const [drive, locked] = [emptyDriveOf(reading.config), retryIfLocked(reading)];
+  if (drive !== undefined && locked === undefined)
+    await update(work, reading, { set: isoOptions(reading.config['description'], drive, iso) });
+  return locked ?? ACCEPTED;
 }
 
 /** Adds Ichor's mark to the description, and changes nothing else. */

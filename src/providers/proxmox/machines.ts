@@ -6,7 +6,16 @@ import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import type { ProxmoxApi } from '../../spec/virtual-machine.ts';
 import { provideImage } from './boot-image.ts';
 import { awaitVmTask, requireVm, start, stop } from './calls.ts';
-import { adopt, changeCold, changeLive, changeNetwork, type GuestCallbacks, type PlannedChange } from './change.ts';
+import {
+  adopt,
+  changeCold,
+  changeLive,
+  changeNetwork,
+  ejectIso,
+  insertIso,
+  type GuestCallbacks,
+  type PlannedChange,
+} from './change.ts';
 import type { PlannedVm } from './guard.ts';
 import { observeVm, type VmObservation, type VmContext } from './observe-vm.ts';
 import { ACCEPTED, ensureVmRunning, prepare, retryIfLocked, type VmOutcome } from './make.ts';
@@ -53,6 +62,8 @@ export interface NodeMachines {
   stop(node: NodeSpec, planned: PlannedVm, caller: Caller): Promise<VmOutcome>;
   delete(node: NodeSpec, planned: PlannedVm, caller: Caller): Promise<VmOutcome>;
   replaceSystemDisk(node: NodeSpec, planned: PlannedVm & { system: string }, caller: Caller): Promise<VmOutcome>;
+  ejectIso(node: NodeSpec, caller: Caller): Promise<VmOutcome>;
+  insertIso(node: NodeSpec, planned: PlannedVm, caller: Caller): Promise<VmOutcome>;
   adopt(node: NodeSpec, planned: PlannedVm, caller: Caller): Promise<VmOutcome>;
   changeLive(node: NodeSpec, planned: PlannedChange, caller: Caller): Promise<VmOutcome>;
   changeNetwork(
@@ -105,6 +116,8 @@ export function createNodeMachines(options: NodeMachinesOptions): NodeMachines {
     stop: async (node, planned, caller) => stopPlanned(await workOn(node, caller), planned),
     delete: async (node, planned, caller) => deletePlanned(await workOn(node, caller), planned),
     replaceSystemDisk: async (node, planned, caller) => replaceSystemDisk(await workOn(node, caller), planned),
+    ejectIso: async (node, caller) => ejectIso(await workOn(node, caller)),
+    insertIso: async (node, planned, caller) => insertIso(await workOn(node, caller), planned),
     adopt: async (node, planned, caller) => adopt(await workOn(node, caller), planned),
     changeLive: async (node, planned, caller) => changeLive(await workOn(node, caller), planned),
     changeNetwork: async (node, planned, caller, isReachable) =>

@@ -30,14 +30,18 @@ export function withMark(description: Description, owner: Owner, uuid: string): 
   return `${[...kept, '', ownershipMarker(owner), `${PREFIX}uuid=${uuid}`].join('\n').trim()}\n`;
 }
 
-/** Reads the values that Ichor recorded in the description. `replaced` lists former system disks that await deletion. */
-export function notesOf(description: Description, name: 'cluster' | 'uuid' | 'replaced'): readonly string[] {
+/**
+ * Reads the values that Ichor recorded in the description. `replaced` lists former system disks that await deletion, and `iso` is the ISO to
+ * eject after the install.
+ */
+export function notesOf(description: Description, name: 'cluster' | 'uuid' | 'replaced' | 'iso'): readonly string[] {
   const start = `${PREFIX}${name}=`;
   return linesOf(description).flatMap((line) => (line.trim().startsWith(start) ? line.trim().slice(start.length) : []));
 }
 
-export function withReplacedVolumes(description: Description, volumes: readonly string[]): string {
-  const start = `${PREFIX}replaced=`;
+/** Replaces the notes of that name. */
+export function withNotes(description: Description, name: 'replaced' | 'iso', volumes: readonly string[]): string {
+  const start = `${PREFIX}${name}=`;
   const kept = linesOf(description).filter((line) => !line.trim().startsWith(start));
   return `${[...kept, ...volumes.map((volume) => start + volume)].join('\n')}\n`;
 }

@@ -5,6 +5,7 @@ import type { Clock } from '../../base/system.ts';
 import { derivedUuid } from '../../spec/made-identity.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import type { VirtualMachine } from '../../spec/virtual-machine.ts';
+import { emptyDriveOf, installDriveOf } from './cd-drive.ts';
 import { disksOf, type VmDisk } from './disks.ts';
 import { mayBeHostDown } from './errors.ts';
 import { hardwareEdits, unappliedDiskSettings, type HardwareDifference, type HardwareEdit } from './hardware.ts';
@@ -37,6 +38,10 @@ export interface FoundMachine {
   readonly isProtected?: true;
   readonly macs: readonly string[];
   readonly disks: readonly VmDisk[];
+  /** The ISO that Ichor has put in for an install is still in the drive. */
+  readonly hasInstallIso?: true;
+  /** The CD drive in the boot order is empty. */
+  readonly hasEmptyDrive?: true;
   /** The snapshot that the VM's current state is based on. */
   readonly snapshot?: string;
   /** The snapshots that use the system disk, or a replaced one that awaits deletion. Absent if there are none. */
@@ -162,6 +167,8 @@ async function readAt(work: VmContext, host: string): Promise<VmReading | undefi
     ...(isOn(config['protection']) && { isProtected: true }),
     macs: macsOf(config),
     disks,
+    ...(installDriveOf(config) !== undefined && { hasInstallIso: true }),
+    ...(emptyDriveOf(config) !== undefined && { hasEmptyDrive: true }),
     ...(systemSnapshots.length > 0 && { systemSnapshots }),
     ...(replicationJobs.length > 0 && { replicationJobs }),
     ...(unapplied.length > 0 && { unapplied }),

@@ -1,6 +1,7 @@
 /** Stops a VM, deletes it, or replaces its system disk. Each call reads the VM again first, and continues what a killed run has begun. */
 import { IchorError } from '../../base/errors.ts';
 import { edit, awaitVmTask, requireVm, start, stop, update } from './calls.ts';
+import { cdDrivesOf, isoOptions } from './cd-drive.ts';
 import { bootOrderOf, freeKey, isCsiVolume, ownedVolumes } from './disks.ts';
 import {
   readPlanned,
@@ -12,7 +13,7 @@ import {
 } from './guard.ts';
 import type { VmReading, VmContext } from './observe-vm.ts';
 import { ACCEPTED, prepare, retryIfLocked, type VmOutcome } from './make.ts';
-import { withReplacedVolumes } from './marker.ts';
+import { withNotes } from './marker.ts';
 import type { VmOptions } from './port.ts';
 import { systemDisk } from './vm-options.ts';
 
@@ -89,13 +90,14 @@ export async function replaceSystemDisk(work: VmContext, planned: PlannedVm & { 
 function newSystemDiskOptions({ vm }: VmContext, { config, machine: { disks } }: VmReading, source: string): VmOptions {
   const key = disks.find(({ role }) => role === 'system')?.key ?? 'scsi0';
   const old = ownedVolumes(disks.filter(({ role }) => role === 'system' || role === 'replaced'));
-  const disk = { description: withReplacedVolumes(config['description'], old), [key]: systemDisk(vm, source, key) };
+  const disk = { description: withNotes(config['description'], 'replaced', old), [key]: systemDisk(vm, source, key) };
   if (vm.source === 'qcow2') return disk;
   const keys = Object.keys(config);
-  const isDrive = (name: string): boolean => /^(none|cdrom|[^,]+:iso\/[^,]+),.*media=cdrom/.test(String(config[name]));
-  const drive = keys.find(isDrive) ?? ['ide0', 'ide2'].find((name) => !keys.includes(name)) ?? freeKey('sata', keys);
+  const drive =
+    cdDrivesOf(config)[0]?.key ?? ['ide0', 'ide2'].find((name) => !keys.includes(name)) ?? freeKey('sata', keys);
   const others = bootOrderOf(config).filter((name) => name !== key && name !== drive);
-  return { ...disk, [drive]: `${source},media=cdrom`, boot: `order=${[key, drive, ...others].join(';')}` };
+  const boot = `order=${[key, drive, ...others].join(';')}`;
+  return { ...disk, ...isoOptions(disk.description, drive, source), boot };
 }
 
 async function deleteReplaced(
@@ -110,7 +112,7 @@ async function deleteReplaced(
     });
   const old = disks.filter(({ role, volume }) => role === 'replaced' && volumes.includes(volume));
   if (old.length === 0) return reading;
-  const description = withReplacedVolumes(reading.config['description'], []);
+  const description = withNotes(reading.config['description'], 'replaced', []);
   await update(work, reading, { set: { description }, delete: old.map(({ key }) => key) });
   return requireVm(work);
 }

@@ -3,6 +3,7 @@ import { counted } from '../../base/plural.ts';
 import { dataDiskSlot } from '../../spec/data-disk.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import type { CardSettings, VirtualMachine, VmDataDisk } from '../../spec/virtual-machine.ts';
+import { isoOptions } from './cd-drive.ts';
 import { mappingsOf, pciOption } from './devices.ts';
 import { ownedVmDescription, ICHOR_TAG } from './marker.ts';
 import type { VmOptions } from './port.ts';
@@ -37,9 +38,10 @@ export function vmOptions(desired: DesiredVm): VmOptions {
   const { cluster, node, vm, iso, uuid } = desired;
   const storage = vm.storage ?? DEFAULTS.storage;
   const address = firstAddress(cluster, node);
+  const description = ownedVmDescription({ cluster: cluster.name, node: node.name });
   return {
     name: node.name,
-    description: ownedVmDescription({ cluster: cluster.name, node: node.name }),
+    description,
     tags: [ICHOR_TAG, ...vm.tags].join(';'),
     ostype: 'l26',
     ...(vm.machine === 'i440fx' ? { machine: 'pc' } : { machine: 'q35' }),
@@ -57,11 +59,11 @@ export function vmOptions(desired: DesiredVm): VmOptions {
     ...Object.fromEntries((vm.hostpci ?? []).map((device, index) => [`hostpci${index}`, pciOption(device)])),
     ...Object.fromEntries((vm.usb ?? []).map((mapping, index) => [`usb${index}`, `mapping=${mapping}`])),
     // The q35 machine type allows one device per IDE channel, so use `ide0` and `ide2`, which work on every version.
-    ...(vm.source !== 'qcow2' && { ide0: renderProperties(iso, { media: 'cdrom' }) }),
+    ...(vm.source !== 'qcow2' && isoOptions(description, 'ide0', iso)),
     ...(Object.keys(address).length > 0 && { ide2: `${storage}:cloudinit`, ...address }),
     net0: networkCard(node.identity.macs[0] ?? '', vm),
     ...Object.fromEntries((vm.nics ?? []).map((nic, index) => [`net${index + 1}`, networkCard(nic.mac, nic)])),
-    // An empty disk falls through to the ISO; once Talos is installed the disk boots, and nothing has to be changed.
+    // An empty disk falls through to the ISO; once Talos is installed the disk boots, so the order never has to change.
     boot: vm.source === 'qcow2' ? 'order=scsi0' : 'order=scsi0;ide0',
     smbios1: `uuid=${uuid}`,
     serial0: 'socket',

@@ -46,6 +46,12 @@ export const PROXMOX_BEHAVIOURS: readonly Behaviour[] = [
     source: 'proxmox/pve-ha-manager LRM.pm, Resources/PVEVM.pm; the delay of 10 s is a guess',
   },
   {
+    name: 'proxmox-migration',
+    what: 'A VM with an ISO of the storage `local` in its drive does not migrate. Any other migration is instant. A running VM takes a new ISO, or an empty drive, at once.',
+    mark: 'read in source',
+    source: 'proxmox/qemu-server QemuMigrate.pm (scan_local_volumes); QemuServer.pm vmconfig_update_disk',
+  },
+  {
     name: 'proxmox-pool-tags',
     what: "Creating a VM with tags fails if the token's privileges are granted on a pool.",
     mark: 'read in source',

@@ -8,8 +8,8 @@ const MIB = 2 ** 20;
 export interface VmContext extends Pick<ProxmoxDefinition, 'leaseOf' | 'devicesOf' | 'isConnected' | 'version'> {
   /** The ISO in the VM's CD drive. */
   readonly iso: SimulatedIso | undefined;
-  /** The image that the system disk was imported from. */
-  readonly imported: SimulatedIso | undefined;
+  /** The image that the system disk was imported or installed from. */
+  readonly installed: SimulatedIso | undefined;
   /** The disks' kernel names, by volume. */
   readonly names: ReadonlyMap<string, string>;
 }
@@ -31,9 +31,9 @@ export function diskNames(config: VmConfig, before: ReadonlyMap<string, string>)
 const DISK = /^(scsi|virtio)\d+$/;
 
 export function machineOfVm(config: VmConfig, context: VmContext): MachineDefinition {
-  const { iso, imported, leaseOf } = context;
+  const { iso, installed, leaseOf } = context;
   const media = canStart(config, iso) ? iso?.boots : undefined;
-  const image = media ?? imported?.boots;
+  const image = media ?? installed?.boots;
   const platform = image?.platform ?? 'metal';
   const links = linksOf(
     config,

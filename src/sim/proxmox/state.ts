@@ -35,6 +35,8 @@ export interface Vm {
   readonly isRunning?: boolean;
   /** The kernel names of the VM's disks, by volume. */
   disks: ReadonlyMap<string, string>;
+  /** The last ISO in its drive, from which its disk was installed. */
+  lastIso?: SimulatedIso;
 }
 
 interface Task {
@@ -238,7 +240,9 @@ export class ProxmoxState {
     const imported = this.#imports.get(copy?.volume ?? '');
     const drives = Object.values(vm.config).filter((value) => value.includes('media=cdrom'));
     const [iso] = drives.flatMap((drive) => this.images.get(propertyValue(drive) ?? '') ?? []);
-    const definition = { ...machineOfVm(vm.config, { ...this.definition, iso, imported, names }), name: vm.name };
+    if (iso !== undefined) vm.lastIso = iso;
+    const context = { ...this.definition, iso, installed: imported ?? vm.lastIso, names };
+    const definition = { ...machineOfVm(vm.config, context), name: vm.name };
     if (!isThere) this.#simulation.add(definition);
     const gone = [...before].flatMap(([volume, name]) => (names.has(volume) ? [] : name));
     this.#simulation.act(vm.name, (turn) => {

@@ -45,6 +45,7 @@ export const VM_ROUTES: readonly Route[] = [
   vmRoute('status', 'GET', '/status/current', status),
   vmRoute('update', 'POST', '/config', update),
   vmRoute('resize', 'PUT', '/resize', resize),
+  vmRoute('migrate', 'POST', '/migrate', migrate),
   vmRoute('destroy', 'DELETE', '', destroy),
   vmRoute('start', 'POST', '/status/start', (state, vm) => data(state.power(vm, 'start'))),
   vmRoute('stop', 'POST', '/status/stop', (state, vm) => data(state.power(vm, 'stop'))),
@@ -142,6 +143,13 @@ function resize(state: ProxmoxState, vm: Vm, { disk = '', size = '' }: Parameter
   const [from, to = 0] = [sizeOf(vm.config[disk]), sizeOf(`size=${size}`)];
   if (from === undefined) return refusal(500, `disk '${disk}' does not exist`);
   return to < from ? refusal(500, 'shrinking disks is not supported') : data(state.resize(vm, disk, size));
+}
+
+function migrate(_: ProxmoxState, vm: Vm, { target = '' }: Parameters): ApiReply {
+  const iso = Object.values(vm.config).find((value) => value.startsWith('local:iso/'));
+  if (iso !== undefined) return refusal(500, `can't migrate local disk '${propertyValue(iso)}': local cdrom image`);
+  vm.node = target;
+  return data(null);
 }
 
 function destroy(state: ProxmoxState, vm: Vm, { purge }: Parameters): ApiReply {

@@ -1,4 +1,5 @@
 /** Waits until the machine is powered on, booted and found. It may answer in maintenance mode or with the cluster's certificates. */
+import { shellWord } from '../../../base/shell-word.ts';
 import {
   monotonicTime,
   nodeIn,
@@ -14,7 +15,10 @@ import type { NodeStep } from '../../core/step/step.ts';
 import { failOnWrongMachine } from '../../core/step/wrong-machine.ts';
 import { pendingFirstAnswer, INSTALL_DEADLINE_MS } from '../whereabouts.ts';
 
-export const reachNode = defineStep<NodeStep<{ preparesPlan?: true }>>({
+/** `lacksIso`: the machine is a VM with an empty CD drive. */
+type ReachStep = NodeStep<{ preparesPlan?: true; lacksIso?: true }>;
+
+export const reachNode = defineStep<ReachStep>({
   kind: 'reach-node',
   scope: 'node',
   reads: ['stage', 'config'],
@@ -26,7 +30,7 @@ export const reachNode = defineStep<NodeStep<{ preparesPlan?: true }>>({
   judge,
 });
 
-function judge(step: NodeStep, observation: Observation): Judgement {
+function judge(step: ReachStep, observation: Observation): Judgement {
   const observed = nodeIn(observation, step.node);
   const reached = observed?.reached;
   switch (reached?.kind) {
@@ -40,8 +44,13 @@ function judge(step: NodeStep, observation: Observation): Judgement {
     case 'mistaken':
       return failOnWrongMachine(step.node, reached);
     default:
-      return pendingFirstAnswer(step.node, observed, monotonicTime(observation));
+      return pendingFirstAnswer(step.node, observed, monotonicTime(observation), emptyDriveHint(step));
   }
+}
+
+function emptyDriveHint({ node, args }: ReachStep): string | undefined {
+  if (args.lacksIso !== true) return undefined;
+  return `Look at the VM's console in Proxmox. If its disk was wiped, as by \`talosctl reset\`, it has no ISO to boot: \`ichor rebuild --node ${shellWord(node)}\` installs it again.`;
 }
 
 /**
