@@ -1,11 +1,13 @@
 /** Wipes a node, or takes it out of the cluster for good. */
 import { IchorError } from '../../base/errors.ts';
+import { shellWord } from '../../base/shell-word.ts';
+import type { NodeSpec } from '../../spec/model.ts';
 import { planOnNode } from '../core/plan/on-node.ts';
 import type { Operation } from '../core/runner/operation.ts';
 import { RUN_AGAIN } from '../power/index.ts';
 import { externalCleanupHint, planRemove } from './plan-remove.ts';
 import { planReset, type ResetWork } from './plan-reset.ts';
-import { resetNode } from './steps/reset-node.ts';
+import { resetNode, type ResetStep } from './steps/reset-node.ts';
 import { installAdvice } from '../core/plan/consequences.ts';
 import { checkNextInstall } from './next-install.ts';
 
@@ -26,17 +28,35 @@ export function reset(
         const needsInstall = resetNode.among(draft.steps).some(({ args }) => args.end !== 'back');
         return [...findings, ...checkNextInstall(draft, node), ...(needsInstall ? installAdvice(input, node) : [])];
       }),
-    end({ plan }) {
+    end({ input, plan }) {
       const ending = { exit: 0, message: `${node} is wiped as requested${off ? ', and powered off' : ''}` } as const;
       const [step] = resetNode.among(plan.steps);
       if (step?.args.end === 'back' && step.args.endsEtcd !== true) return ending;
       const hint =
         step?.args.endsEtcd === true
           ? '`ichor apply` starts a new, empty cluster. `ichor restore FILE` brings this one back from a backup.'
-          : 'The node is still in the cluster file: `ichor apply` sets it up again.';
+          : `The node is still in the cluster file: ${setUpText(
+              input.cluster.nodes.find(({ name }) => name === node),
+              step?.args,
+            )}`;
       return { ...ending, hint };
     },
   };
+}
+
+/** What sets a wiped node up again. `ichor apply` alone does only if the machine runs, or Ichor can start it, and it has something to boot. */
+export function setUpText(
+  node: Pick<NodeSpec, 'name' | 'proxmox' | 'power'> | undefined,
+  wipe: Pick<ResetStep['args'], 'end' | 'systemDisk'> | undefined,
+): string {
+  const apply = '`ichor apply` sets it up again.';
+  if (node === undefined || wipe === undefined) return apply;
+  if (node.proxmox?.api !== undefined)
+    return wipe.systemDisk && node.proxmox.source === 'qcow2'
+      ? `its VM has nothing to boot, and \`ichor rebuild --node ${shellWord(node.name)}\` gives it a new disk.`
+      : apply;
+  if (wipe.systemDisk) return `once it has booted Talos from a USB drive, an ISO or the network, ${apply}`;
+  return wipe.end === 'off' && node.power === undefined ? `once you have powered it on, ${apply}` : apply;
 }
 
 /** `keepsDisk`: the node is switched off with its data. A worker would join again at the next boot; a control plane's etcd would not. */
