@@ -5,7 +5,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { Forecast } from '../../src/addons/chain/forecast.ts';
 import { recipesOf } from '../../src/addons/recipes.ts';
 import { addonSources } from '../../src/app/runs/addon-sources.ts';
-import { checkChain } from '../../src/lifecycle/core/runner/check-chain.ts';
+import { checkChain } from '../../src/lifecycle/add-ons/check-chain.ts';
 import { configuredDns } from '../../src/render/configured.ts';
 import { CommandFolder, silentContext } from '../support/cli-in-process.ts';
 import { loadSound, SOUND } from '../support/cluster-file.ts';

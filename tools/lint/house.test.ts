@@ -53,11 +53,13 @@ describe('the lint rules of the house', () => {
     expect(report).toContain('no-restricted-imports');
   });
 
-  it('keeps the core from subjects, and all others to their entries', () => {
+  it('keeps the core from subjects and charts, and all others to their entries', () => {
     const using = (path: string): string => `import { a } from '${path}.ts';\nexport const x = a;\n`;
 
     const report = lint({
       'src/lifecycle/core/plan/wrong.ts': using('../../volumes/index'),
+      'src/lifecycle/core/runner/wrong.ts': using('../../../addons/helm/commands'),
+      'src/lifecycle/core/runner/right.ts': using('../../../addons/index'),
       'src/lifecycle/config/wrong.ts': using('../network/index'),
       'src/lifecycle/network/wrong.ts': using('../config/steps/change-config'),
       'src/cli/wrong.ts': using('../lifecycle/core/plan/plan'),
@@ -65,7 +67,7 @@ describe('the lint rules of the house', () => {
       'src/cli/right.ts': using('../lifecycle/core/index'),
     });
 
-    expect(report.match(/wrong\.ts.*no-restricted-imports/g)).toHaveLength(4);
+    expect(report.match(/wrong\.ts.*no-restricted-imports/g)).toHaveLength(5);
     expect(report).not.toContain('right.ts');
   });
 

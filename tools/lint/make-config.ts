@@ -92,9 +92,17 @@ function entryPatterns(module: string, house: Readonly<Record<string, readonly s
         .filter((name) => name !== 'core')
         .join('|')})/`
     : '/lifecycle/[^/]+/';
-  // Oxlint's expressions have no look-ahead: this is any name that does not begin with "index".
-  return [{ regex: `${folders}([^i]|i[^n]|in[^d])`, message: 'Import the index.ts of that folder.' }];
+  const entry = { regex: `${folders}${NOT_INDEX}`, message: 'Import the index.ts of that folder.' };
+  return module === 'lifecycle/core' ? [entry, NO_CHARTS] : [entry];
 }
+
+/** Oxlint's expressions have no look-ahead: this is any name that does not begin with "index". */
+const NOT_INDEX = '([^i]|i[^n]|in[^d])';
+
+const NO_CHARTS: Pattern = {
+  regex: `^(\\.\\./)+addons/${NOT_INDEX}`,
+  message: 'The core knows no charts: import addons/index.ts, or put this code into lifecycle/add-ons/.',
+};
 
 function parentOf(module: string): string | undefined {
   return module.includes('/') ? module.slice(0, module.lastIndexOf('/')) : undefined;

@@ -10,6 +10,7 @@ export { addonState, wantedRecipes } from './addon-state.ts';
 export { ciliumBeforeKernel, ciliumKernelFindings } from './cilium-kernel.ts';
 export { pinnedLinks, readChainLinkFindings } from './pinned-links.ts';
 export { planAddons } from './plan-addons.ts';
+export { readChainFindings, withChainFindings } from './read-chain.ts';
 export { removalsFirst } from './removals-first.ts';
 export { readCniImages } from './steps/install-addon.ts';
 export { planAddonRemovals, undecidedFeatures } from './steps/remove-addon.ts';

@@ -5,6 +5,7 @@ import { unmetText, type Condition } from '../../health/condition.ts';
 import type { Cause } from '../../health/diagnose.ts';
 import { hasSecondNode } from '../../observe/facts/kubernetes-nodes.ts';
 import type { Cluster } from '../../spec/model.ts';
+import { withChainFindings } from '../add-ons/index.ts';
 import { findUnusedBackup } from '../bring-up/index.ts';
 import { notInEffectText } from '../config/index.ts';
 import type { AssessTimeouts } from '../core/engine/assess.ts';
@@ -46,6 +47,7 @@ export function converge({ nodes, rebuilds }: ConvergeWork = {}): Operation {
     sends: 'configs',
     withoutLease: 'runs',
     converges: true,
+    completeInput: withChainFindings,
     // A rebuild is meant to give an empty cluster, so unused backups are not reported.
     ...(rebuilds === undefined && { readFindings: findUnusedBackup }),
     plan(input) {

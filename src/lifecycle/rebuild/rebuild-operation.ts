@@ -31,9 +31,8 @@ import { readNotReinstalled } from './read-not-reinstalled.ts';
 import { optional } from '../../base/record.ts';
 import type { Observation } from '../../observe/facts/observation.ts';
 import { readCniFact } from '../../observe/observer/cni-in-git.ts';
-import { readChainFindings } from '../core/runner/chain-findings.ts';
 import type { Consent } from '../core/consent/consent.ts';
-import { readChainLinkFindings } from '../add-ons/index.ts';
+import { readChainFindings, readChainLinkFindings, withChainFindings } from '../add-ons/index.ts';
 
 export interface RebuildWork {
   /** Wipes the whole system disk of bare-metal nodes, which then install from their boot medium. */
@@ -106,6 +105,7 @@ function createRebuildOperation(
     sends: 'configs',
     withoutLease: 'runs',
     converges: true,
+    completeInput: withChainFindings,
     goesOn: isWiping,
     stoppedHint: `Run the same command again${again ? ', without --again' : ''}${node === undefined ? '' : `, and without a consent \`forget:${node}\``}. It continues, and wipes nothing that is already rebuilt.`,
     async read(deps, input, signal) {

@@ -1,5 +1,5 @@
 /** Runs the pod probe before and after a change. Only what worked before and fails afterwards fails the run. */
-import { podImages } from '../../../addons/pod-images.ts';
+import { podImages } from '../../../addons/index.ts';
 import { IchorError, messageOf } from '../../../base/errors.ts';
 import { groupBy, nodeNames } from '../../../base/node-names.ts';
 import { monotonic, sleep } from '../../../base/system.ts';

@@ -40,6 +40,11 @@ export interface Operation<Facts = unknown> {
   /** The operation is replanned and rerun until its plan is empty. */
   readonly converges?: true;
   /**
+   * Adds what a subject must read before any plan of this operation is made.
+   * @deprecated For the runner only. Pass the operation to `cluster.plan` or `cluster.run`.
+   */
+  completeInput?(deps: RunDeps, input: PlanInput, signal: AbortSignal): Promise<PlanInput>;
+  /**
    * Reads further findings for the plan, once its steps are known.
    * @deprecated For the runner only. Pass the operation to `cluster.plan` or `cluster.run`.
    */

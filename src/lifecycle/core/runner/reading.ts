@@ -1,5 +1,5 @@
 /** Builds an operation's plan without changing anything: observes and identifies machines, refuses conflicts, plans, and matches consents. */
-import { recipesOf } from '../../../addons/recipes.ts';
+import { addonNames } from '../../../addons/index.ts';
 import { IchorError } from '../../../base/errors.ts';
 import { shellWord } from '../../../base/shell-word.ts';
 import { factoryHost } from '../../../images/node-image.ts';
@@ -37,7 +37,6 @@ import { withConsequences } from '../plan/consequences.ts';
 import { emptiedIfRefused, withViolations, wouldBeRefused } from '../plan/refusal.ts';
 import { withObstacles } from './obstacles.ts';
 import { VERSION_CONTROLLERS } from '../../../kubernetes/version-owners.ts';
-import { readChainFindings } from './chain-findings.ts';
 
 export interface ReadOptions {
   readonly bundleGuard?: BundleGuard | undefined;
@@ -94,9 +93,7 @@ async function readPlanInput(deps: RunDeps, operation: Operation, signal: AbortS
   deps.admit?.(admitted);
   const observation = admitted.length === 0 ? first : await observe([...cluster.nodes, ...admitted]);
   const { digest } = tools;
-  const platform = observation.platform && valueOf(observation.platform);
-  return {
-    chainFindings: operation.converges && (await readChainFindings(deps, platform, signal)),
+  const input = {
     cluster,
     admitted,
     rendered,
@@ -108,6 +105,7 @@ async function readPlanInput(deps: RunDeps, operation: Operation, signal: AbortS
     hasNewSecrets: deps.hasNewSecrets,
     reviewedSteps: deps.reviewedSteps,
   };
+  return operation.completeInput?.(deps, input, signal) ?? input;
 }
 
 function machinesToAdmit(cluster: Cluster, operation: Operation, observation: Observation): readonly MachineSpec[] {
@@ -174,7 +172,7 @@ function subjectsOf({ cluster, observation }: PlanInput): Subjects {
   return {
     cluster: cluster.name,
     machines: [...cluster.nodes, ...unlistedMachines(cluster, observation)].map(({ name }) => name),
-    addons: [...recipesOf(cluster), ...installed].map(({ name }) => name),
+    addons: [...addonNames(cluster), ...installed.map(({ name }) => name)],
     gates: [...STORAGE_GATES, ...(cluster.gates ?? [])].map(({ name }) => name).concat(VERSION_CONTROLLERS),
     factories: cluster.nodes.map(factoryHost),
   };

@@ -1,6 +1,5 @@
 /** The tools passed to a step's action, and the action's result types. */
-import type { CniInGit } from '../../../addons/git/held-cni.ts';
-import type { AddonInstaller } from '../../../addons/installer.ts';
+import type { AddonInstaller, CniInGit } from '../../../addons/index.ts';
 import type { ProbeResult } from '../../../health/object-evidence.ts';
 import type { KubernetesSession } from '../../../kubernetes/port.ts';
 import type { NodeMachines } from '../../../providers/proxmox/machines.ts';

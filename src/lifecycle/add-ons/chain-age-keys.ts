@@ -1,8 +1,8 @@
 /** Compares the age keys that the bootstrap chain gives to Flux with the recipients of the Secrets in Git. */
-import { texts } from '../../../kubernetes/objects.ts';
-import type { Manifest } from '../../../kubernetes/port.ts';
-import { recipientOf } from '../../../secrets/age.ts';
-import type { GitFiles } from '../../../addons/git/held-chart.ts';
+import { texts } from '../../kubernetes/objects.ts';
+import type { Manifest } from '../../kubernetes/port.ts';
+import { recipientOf } from '../../secrets/age.ts';
+import type { GitFiles } from '../../addons/git/held-chart.ts';
 
 /** Names an encrypted Secret among `files`, if the supplied Secrets have age keys and those open none of the files. */
 export async function findLockedSecret(supplied: readonly Manifest[], files: GitFiles): Promise<string | undefined> {

@@ -1,21 +1,22 @@
 /** Checks the part of the bootstrap chain that a plan may install. */
 import { checkChain } from './check-chain.ts';
-import { Forecast } from '../../../addons/chain/forecast.ts';
-import type { Recipe } from '../../../addons/recipe.ts';
-import { recipeFromGit, recipesOf } from '../../../addons/recipes.ts';
-import type { AddonSources } from '../../../addons/sources.ts';
-import { servedApis } from '../../../kubernetes/addons/kinds.ts';
-import type { PlatformObservation } from '../../../observe/facts/observation.ts';
-import { configOf, configuredDns } from '../../../render/configured.ts';
-import { leavesCniToUser } from '../../../spec/bootstrap/roles.ts';
-import type { Finding } from '../../../spec/finding.ts';
-import { controlPlanes } from '../../../spec/model.ts';
-import type { RunDeps } from './operation.ts';
-import { podSecurityExemptions } from '../../../talos/effective/pod-security.ts';
-import { documentsOf } from '../../../talos/effective/documents.ts';
-import { configValues } from '../../../talos/config-values.ts';
-import { byRule } from '../../../reference/rules/rules.ts';
-import { gitOpsOf } from '../../../spec/gitops.ts';
+import { Forecast } from '../../addons/chain/forecast.ts';
+import type { Recipe } from '../../addons/recipe.ts';
+import { recipeFromGit, recipesOf } from '../../addons/recipes.ts';
+import type { AddonSources } from '../../addons/sources.ts';
+import { servedApis } from '../../kubernetes/addons/kinds.ts';
+import { valueOf, type PlatformObservation } from '../../observe/facts/observation.ts';
+import { configOf, configuredDns } from '../../render/configured.ts';
+import { leavesCniToUser } from '../../spec/bootstrap/roles.ts';
+import type { Finding } from '../../spec/finding.ts';
+import { controlPlanes } from '../../spec/model.ts';
+import type { PlanInput } from '../core/step/draft.ts';
+import type { RunDeps } from '../core/runner/operation.ts';
+import { podSecurityExemptions } from '../../talos/effective/pod-security.ts';
+import { documentsOf } from '../../talos/effective/documents.ts';
+import { configValues } from '../../talos/config-values.ts';
+import { byRule } from '../../reference/rules/rules.ts';
+import { gitOpsOf } from '../../spec/gitops.ts';
 import { findLockedSecret } from './chain-age-keys.ts';
 
 /** Without `platform`, the whole chain is checked for a new cluster. */
@@ -115,4 +116,10 @@ async function startForecast(
   // Users who bring the CNI may bring more.
   else if (leavesCniToUser(cluster)) forecast.mayHaveOtherCrds = forecast.mayHaveOtherWorkloads = true;
   return forecast;
+}
+
+/** Gives the planner what rendering the chain shows for the observed cluster. */
+export async function withChainFindings(deps: RunDeps, input: PlanInput, signal: AbortSignal): Promise<PlanInput> {
+  const { platform } = input.observation;
+  return { ...input, chainFindings: await readChainFindings(deps, platform && valueOf(platform), signal) };
 }

@@ -1,23 +1,23 @@
 /** Renders the bootstrap chain on this computer, in order, and reports what would fail. It needs no cluster, and changes nothing. */
-import { IchorError, messageOf } from '../../../base/errors.ts';
-import { timeoutSignal } from '../../../base/system.ts';
-import { isCrd, objectText, readManifests, referenceOf } from '../../../kubernetes/addons/manifests.ts';
-import { map } from '../../../kubernetes/objects.ts';
-import type { Manifest } from '../../../kubernetes/port.ts';
-import { byRule } from '../../../reference/rules/rules.ts';
-import type { Finding } from '../../../spec/finding.ts';
-import { loadsModules } from '../../../addons/cilium.ts';
-import { isLocalChart, renderChart, type ChartPreview } from '../../../addons/helm/commands.ts';
-import { withLogin } from '../../../addons/helm/login.ts';
-import type { HelmCommand } from '../../../addons/helm/port.ts';
-import { installsRelease, type Recipe } from '../../../addons/recipe.ts';
-import { wantedVersion } from '../../../addons/release-changes.ts';
-import type { AddonSources } from '../../../addons/sources.ts';
-import type { Forecast } from '../../../addons/chain/forecast.ts';
-import { clusterIpsOf, isDnsService } from '../../../addons/dns-service.ts';
-import { isInServiceRange } from '../../../spec/cluster-dns.ts';
-import { ENFORCE_LABEL, needsPrivileges } from '../../../addons/pod-security.ts';
-import { secretManifest } from '../../../addons/secrets.ts';
+import { IchorError, messageOf } from '../../base/errors.ts';
+import { timeoutSignal } from '../../base/system.ts';
+import { isCrd, objectText, readManifests, referenceOf } from '../../kubernetes/addons/manifests.ts';
+import { map } from '../../kubernetes/objects.ts';
+import type { Manifest } from '../../kubernetes/port.ts';
+import { byRule } from '../../reference/rules/rules.ts';
+import type { Finding } from '../../spec/finding.ts';
+import { loadsModules } from '../../addons/cilium.ts';
+import { isLocalChart, renderChart, type ChartPreview } from '../../addons/helm/commands.ts';
+import { withLogin } from '../../addons/helm/login.ts';
+import type { HelmCommand } from '../../addons/helm/port.ts';
+import { installsRelease, type Recipe } from '../../addons/recipe.ts';
+import { wantedVersion } from '../../addons/release-changes.ts';
+import type { AddonSources } from '../../addons/sources.ts';
+import type { Forecast } from '../../addons/chain/forecast.ts';
+import { clusterIpsOf, isDnsService } from '../../addons/dns-service.ts';
+import { isInServiceRange } from '../../spec/cluster-dns.ts';
+import { ENFORCE_LABEL, needsPrivileges } from '../../addons/pod-security.ts';
+import { secretManifest } from '../../addons/secrets.ts';
 
 export interface ChainCheck {
   readonly sources: AddonSources;
