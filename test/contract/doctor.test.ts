@@ -68,7 +68,7 @@ test('the probe passes on a healthy cluster, and leaves nothing behind; leftover
   await lab.witness.put('/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations/policy', DEAD_WEBHOOK);
 
   expect((await lab.ichor('doctor', 3)).text).toMatch(/webhook-down[^]*api-service-down/);
-  expect((await lab.ichor('status')).text).toContain('An APIService is not available');
+  expect((await lab.ichor('status', 3)).text).toContain('An APIService is not available');
   for (const kind of ['api/v1/pods', 'api/v1/services', 'apis/batch/v1/jobs'])
     expect(await lab.witness.get(`/${kind}?labelSelector=ichor.dev/probe`)).toMatchObject({ items: [] });
   await lab.ichor('doctor --probe --from report.json', 1);
