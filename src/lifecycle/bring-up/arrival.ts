@@ -29,10 +29,11 @@ export function planArrival(draft: Draft, node: NodeSpec): void {
   const isVirtual = node.proxmox !== undefined;
   planMachine(draft, node, observed);
   if (observed.reached.kind === 'unreachable') {
-    const { vm } = draft.inventory.binding(node.name);
+    // `binding` would refuse a silent node whose Node is still Ready, and `apply` only waits for that one.
+    const vm = draft.inventory.bindings.find(({ spec }) => spec.name === node.name)?.vm;
     reachNode.add(draft, {
       node: node.name,
-      args: { lacksIso: vm.kind === 'managed' ? vm.machine.hasEmptyDrive : undefined },
+      args: { lacksIso: vm?.kind === 'managed' ? vm.machine.hasEmptyDrive : undefined },
       because: observed.reached.why,
       facts: [reachedDigest(draft, observed)],
       waitsFor: plannedStepIds(draft, [

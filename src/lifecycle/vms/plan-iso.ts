@@ -11,7 +11,9 @@ export function planIsoEjection(draft: Draft, { name, proxmox }: NodeSpec): void
   if (proxmox?.api === undefined || proxmox.vmid === undefined || draft.barred.has(name)) return;
   // Plans that earlier releases saved lack this step.
   if (draft.input.reviewedSteps?.has(`eject-iso/${name}`) === false) return;
-  const { vm, seen } = draft.inventory.binding(name);
+  const binding = draft.inventory.bindings.find(({ spec }) => spec.name === name);
+  if (binding === undefined) return;
+  const { vm, seen } = binding;
   const hasIso = wasPlanned(draft, `create-vm/${name}`)
     ? proxmox.source !== 'qcow2'
     : vm.kind === 'managed' && vm.machine.hasInstallIso === true;
