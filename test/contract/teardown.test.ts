@@ -365,10 +365,18 @@ describe('what a wipe without a reset would leave behind', () => {
   });
 
   test.each([
-    ['a new system disk', () => rebuildAll()],
+    ['a new system disk', async () => rebuildAll()],
     [
       "the boot menu's wipe",
-      (world: OperatorWorld) => (world.simulation.act('w-1', wipeAndRestart), rebuild({ node: 'w-1' })),
+      async ({ simulation, proxmox }: OperatorWorld) => {
+        // The boot menu is the ISO's, which has left the drive after the install.
+        const admin = proxmoxAdmin(proxmox);
+        const images = await admin.call('GET', '/nodes/atlas/storage/local/content');
+        const iso = images.find(({ volid }: { volid: string }) => volid.endsWith('.iso')).volid;
+        await admin.set(311, { ide0: `${iso},media=cdrom` });
+        simulation.act('w-1', wipeAndRestart);
+        return rebuild({ node: 'w-1' });
+      },
     ],
   ])('EPHEMERAL on a second disk is erased after %s', async (_, prepare) => {
     const second = 'disk: 32GiB, disks: [{ size: 50GiB }] }, volumes: { EPHEMERAL: { disk: { serial: data1 } } }';
@@ -377,7 +385,7 @@ describe('what a wipe without a reset would leave behind', () => {
     );
     const partitions = () => world.simulation.view('w-1').machine.contents['sdb']?.partitions;
     const before = partitions();
-    const operation = prepare(world);
+    const operation = await prepare(world);
     await world.clock.advance(300_000);
 
     const result = await run(world, operation);

@@ -144,7 +144,7 @@ test('a file that Talos would refuse gets no plan', async () => {
 
   const { code, stdout, stderr } = await ichor('plan', '--offline', '--since', 'HEAD');
 
-  expect([code, stdout, stderr]).toEqual([1, '', expect.stringContaining('talos-refuses')]);
+  expect([code, stdout, stderr]).toEqual([1, '', expect.stringContaining('label-form')]);
 });
 
 test.each([
