@@ -49,7 +49,8 @@ function isRealRequired({ isAll, isCi }) {
 }
 
 const installPrograms = onlyOnce((request) => isRealRequired(request) && execute([...SETUP, '--packages']));
-const buildTalos = building(() => TALOS_PROGRAMS);
+/** The other stages do not go first: they would finish, and leave a processor idle beside the real cluster. */
+const buildTalos = building(() => TALOS_PROGRAMS, 0);
 const buildOracles = building(({ isCi }) => (isCi ? [] : ORACLES));
 const buildOthers = building(({ isCi }) => (isCi ? CI_PROGRAMS : ['--builds']));
 const buildCli = onlyOnce(() => execute(['node', 'tools/build.js', '--cli']));
@@ -148,12 +149,12 @@ function testing(projects, preparations, niceness = undefined) {
 /** The last build that was asked for. Builds run one after another in the background, and the last one removes Go's cache. */
 let lastBuild;
 
-function building(namesFor) {
+function building(namesFor, niceness = 10) {
   return onlyOnce((request) => {
     const names = isRealRequired(request) ? namesFor(request) : [];
     if (names.length === 0) return undefined;
     const build = Promise.allSettled([lastBuild]).then(() =>
-      execute([...SETUP, ...names], build === lastBuild ? {} : { ICHOR_KEEP_GOCACHE: '1' }, 10),
+      execute([...SETUP, ...names], build === lastBuild ? {} : { ICHOR_KEEP_GOCACHE: '1' }, niceness),
     );
     lastBuild = build;
     return inBackground(build);
