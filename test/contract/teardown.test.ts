@@ -371,7 +371,7 @@ describe('what a wipe without a reset would leave behind', () => {
       async ({ simulation, proxmox }: OperatorWorld) => {
         // The boot menu is the ISO's, which has left the drive after the install.
         const admin = proxmoxAdmin(proxmox);
-        const images = await admin.call('GET', '/nodes/atlas/storage/local/content');
+        const images = await admin.call('GET', '/nodes/atlas/storage/local/content?content=iso');
         const iso = images.find(({ volid }: { volid: string }) => volid.endsWith('.iso')).volid;
         await admin.set(311, { ide0: `${iso},media=cdrom` });
         simulation.act('w-1', wipeAndRestart);
