@@ -2,6 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
 import { SAMPLE } from './test/support/sample.ts';
+import { selectedHalf } from './test/support/selection.ts';
 import { stagesOfUnitTest } from './tools/stages/unit-parts.ts';
 import { LongestFirst } from './tools/test-order.ts';
 
@@ -33,6 +34,15 @@ const UNIT =
           readdirSync(folder, { recursive: true, encoding: 'utf8' }).map((file) => `${folder}/${file}`),
         )
         .filter((file) => /\.test\.[jt]s$/.test(file) && stagesOfUnitTest(readFileSync(file, 'utf8')).includes(part));
+/** A selection always has the tables that select their own rows, and the tests of what earlier releases offered. */
+const isAlwaysRun = (file: string): boolean => /^(mistaken|earlier)-/.test(file);
+const contractFiles = readdirSync('test/contract')
+  .filter((file) => file.endsWith('.test.ts'))
+  .toSorted();
+const CONTRACT = [
+  ...contractFiles.filter(isAlwaysRun),
+  ...selectedHalf(contractFiles.filter((file) => !isAlwaysRun(file))),
+].map((file) => `test/contract/${file}`);
 /** Plain `npm test`. It is one project, so that all its files share the loaded modules. */
 const quick = {
   test: {
@@ -56,7 +66,7 @@ export default defineConfig({
       {
         test: {
           name: 'contract',
-          include: ['test/contract/**/*.test.ts', 'test/conformance/**/*.test.ts'],
+          include: [...CONTRACT, 'test/conformance/**/*.test.ts'],
           ...inProcess,
         },
       },

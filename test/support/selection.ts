@@ -7,3 +7,8 @@ export function isSelected(
 ): boolean {
   return selection === '' || (Number.parseInt(selection.slice(0, 8), 16) + row) % variants === variant;
 }
+
+/** Every second one, for long lists on the simulator. An even and an odd selection together have all. */
+export function selectedHalf<Item>(items: readonly Item[], selection?: string): readonly Item[] {
+  return items.filter((_, row) => isSelected({ row, variant: 0, variants: 2 }, selection));
+}

@@ -119,9 +119,10 @@ export const STAGES = [
 
 /** What CI's selection has left out, beyond the suites that are skipped by name. */
 export function selectionNotes({ isCi, chosen }) {
-  if (!isCi || !chosen.some(({ name }) => name === 'contract')) return [];
+  if (!isCi || !chosen.some(({ name }) => name === 'contract' || name === 'e2e')) return [];
   return [
-    `The mistaken-* tables ran each row in one of six states: \`ICHOR_SELECTION=${commit()} npm test -- contract/mistaken\` repeats them.`,
+    `Commit ${commit()} chose one of six states for each row of the mistaken-* tables, and half of the contract files, guides and simulated scenarios.`,
+    `\`ICHOR_SELECTION=${commit()} npm test -- contract e2e\` repeats that selection, and \`npm test -- --all\` runs the rest too.`,
   ];
 }
 

@@ -17,14 +17,16 @@ function filesOf(projects, env) {
   return JSON.parse(listed).map(({ file }) => relative(root, file));
 }
 
+const ofCi = (selection) => ({ ICHOR_UNIT_PART: 'unit', ICHOR_SELECTION: selection });
+
 test.each([
-  ['--all', {}, []],
-  ['--ci', { ICHOR_UNIT_PART: 'unit' }, [{ ICHOR_UNIT_PART: 'newcomer' }]],
-])('`npm test -- %s` runs every test file of the repository', (option, env, newcomers) => {
+  ['--all', 'in one run', [{}], []],
+  ['--ci', 'in an even and an odd selection', [ofCi('0'), ofCi('1')], [{ ICHOR_UNIT_PART: 'newcomer' }]],
+])('`npm test -- %s` runs every test file of the repository %s', (option, _, runs, newcomers) => {
   const projects = chooseStages(STAGES, [option]).chosen.flatMap((stage) => stage.projects ?? []);
   const run = new Set([
-    ...filesOf(projects, { ...env, ICHOR_SCENARIOS: '{}' }),
-    ...newcomers.flatMap((one) => filesOf(['quick'], one)),
+    ...runs.flatMap((env) => filesOf(projects, { ...env, ICHOR_SCENARIOS: '{}' })),
+    ...newcomers.flatMap((env) => filesOf(['quick'], env)),
   ]);
 
   const all = output('git', ['ls-files', '*.test.*', '*.spec.*']).trim().split('\n');
