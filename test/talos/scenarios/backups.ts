@@ -47,7 +47,7 @@ export const restoreLeast: Scenario = {
 
     const plan = await lab.ichor(`restore ${location} --dry-run`, 2);
     expect(plan.text).toContain('--confirm erase:cp-2');
-    expect(plan.text).toMatch(/every pod on the control\s+planes/);
+    expect(plan.text).toContain('"stopsPods": true');
     expect(plan.text).not.toContain('/var/lib/db');
     const named = await lab.ichor(`restore ${location} --dry-run --confirm erase:cp-1`, 2);
     expect(named.text).toContain('/var/lib/db (of kube-system/db)');
