@@ -37,6 +37,10 @@ const UNDER_FLUX = [
   workload('DaemonSet kube-system/cilium', 'v1.20.5', ofHelm('kube-system', 'cilium')),
   release('kube-system/cilium', 'cilium 1.20.5', VALUES),
   workload('Deployment kube-system/coredns', 'v1.14.0', ofHelm('kube-system', 'coredns')),
+  object('Service kube-system/kube-dns', {
+    apiVersion: 'v1',
+    spec: { clusterIP: '10.96.0.10', ports: [{ port: 53, protocol: 'UDP' }] },
+  }),
   workload('Deployment flux-system/kustomize-controller', 'v1.8.5', partOf('flux', 'kustomize-controller')),
   object('CiliumLoadBalancerIPPool by-hand', { apiVersion: 'cilium.io/v2' }),
   secret('flux-system/git-login', { username: 'git', password: 'hidden' }),
