@@ -63,8 +63,11 @@ function userDiskPosition(cluster: ConfiguredCluster, node: NodeSpec, device: st
   return places.at(-1) ?? firstSourcePosition(cluster, ['nodes', node.name]);
 }
 
-function missingDiskProblem(subject: string, { kind, type, match }: EffectiveVolume): Problem | undefined {
-  if (match !== undefined || kind === 'VolumeConfig' || type === 'directory') return undefined;
+function missingDiskProblem(
+  subject: string,
+  { kind, type, match, hasUnknownType }: EffectiveVolume,
+): Problem | undefined {
+  if (match !== undefined || kind === 'VolumeConfig' || type === 'directory' || hasUnknownType) return undefined;
   return {
     ...byRule('volume-without-disk'),
     message: `${subject} names no disk, so Talos cannot create it`,

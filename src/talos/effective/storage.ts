@@ -21,6 +21,8 @@ export interface EffectiveVolume {
   /** The size as written: absolute or relative. */
   readonly maxSize?: string;
   readonly type: 'partition' | 'disk' | 'directory';
+  /** The type is one of a newer Talos. */
+  readonly hasUnknownType?: true;
 }
 
 const VOLUME_KINDS = ['UserVolumeConfig', 'RawVolumeConfig', 'SwapVolumeConfig', 'VolumeConfig'] as const;
@@ -61,6 +63,7 @@ function volumeOf(kind: EffectiveVolume['kind'], document: ConfigRecord): Effect
     ...(match !== undefined && match !== '' && { match }),
     ...(maxSize !== undefined && maxSize !== null && maxSize !== '' && { maxSize: String(maxSize) }),
     type: type === 'disk' || type === 'directory' ? type : 'partition',
+    ...(type !== undefined && !['', 'partition', 'disk', 'directory'].includes(type) && { hasUnknownType: true }),
   };
 }
 
