@@ -19,7 +19,7 @@ export const stagedConfig: Scenario = {
     await lab.ichor('apply --yes');
 
     await talosctl(lab, node, 'patch', 'machineconfig', '--mode=staged', `--patch=${JSON.stringify(sysctls('4096'))}`);
-    expect((await lab.ichor('apply --yes')).text).toContain('Somebody has staged this config');
+    expect((await lab.ichor('apply --yes')).text).toContain('stored for its next boot that the file does not ask for');
     expect(await config('persistent')).toContain('somaxconn: "4096"');
     await lab.ichor('apply --yes --prune');
     expect(await config('persistent')).toContain('somaxconn: "1024"');
@@ -28,7 +28,7 @@ export const stagedConfig: Scenario = {
     const running = (await config('v1alpha1')).replace(/\n+$/, '\n');
     lab.writeFile('own.yaml', withStagedMark(running.replace('somaxconn: "1024"', 'somaxconn: "2048"'), running));
     await talosctl(lab, node, 'apply-config', '--mode=staged', '--file=own.yaml');
-    expect((await lab.ichor('apply --yes')).text).toContain('discard the staged config');
+    expect((await lab.ichor('apply --yes')).text).toMatch(/plan: .*unstage-config/);
     expect(await config('persistent')).toContain('somaxconn: "1024"');
 
     lab.write(base);
