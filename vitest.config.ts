@@ -2,7 +2,6 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
 import { SAMPLE } from './test/support/sample.ts';
-import { selectedHalf } from './test/support/selection.ts';
 import { stagesOfUnitTest } from './tools/stages/unit-parts.ts';
 import { LongestFirst } from './tools/test-order.ts';
 
@@ -17,6 +16,7 @@ const common = {
   setupFiles: ['tools/register-typescript.js', 'test/support/seed.ts'],
   // Go programs that run for a moment spend much of it on collecting garbage.
   env: { GOGC: '400' },
+  ...(process.env['ICHOR_UNTIL'] !== undefined && { runner: 'test/support/time-limit.ts' }),
 };
 const unitTimeouts = { testTimeout: 120_000, hookTimeout: 120_000 };
 const inProcess = { ...common, pool: 'threads' as const };
@@ -34,15 +34,6 @@ const UNIT =
           readdirSync(folder, { recursive: true, encoding: 'utf8' }).map((file) => `${folder}/${file}`),
         )
         .filter((file) => /\.test\.[jt]s$/.test(file) && stagesOfUnitTest(readFileSync(file, 'utf8')).includes(part));
-/** A selection always has the tables that select their own rows, and the tests of what earlier releases offered. */
-const isAlwaysRun = (file: string): boolean => /^(mistaken|earlier)-/.test(file);
-const contractFiles = readdirSync('test/contract')
-  .filter((file) => file.endsWith('.test.ts'))
-  .toSorted();
-const CONTRACT = [
-  ...contractFiles.filter(isAlwaysRun),
-  ...selectedHalf(contractFiles.filter((file) => !isAlwaysRun(file))),
-].map((file) => `test/contract/${file}`);
 /** Plain `npm test`. It is one project, so that all its files share the loaded modules. */
 const quick = {
   test: {
@@ -66,7 +57,7 @@ export default defineConfig({
       {
         test: {
           name: 'contract',
-          include: [...CONTRACT, 'test/conformance/**/*.test.ts'],
+          include: ['test/contract/*.test.ts', 'test/conformance/**/*.test.ts'],
           ...inProcess,
         },
       },

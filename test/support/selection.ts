@@ -1,4 +1,5 @@
-/** CI runs one selection of a large table. The commit's hash chooses it, so that successive commits try all rows. */
+/** CI cannot run everything. The commit's hash chooses what it runs, so that successive commits try all of it. */
+import { createHash } from 'node:crypto';
 
 /** `ICHOR_SELECTION` is a commit's hash, or a small number. Without it, every variant is selected. */
 export function isSelected(
@@ -8,7 +9,21 @@ export function isSelected(
   return selection === '' || (Number.parseInt(selection.slice(0, 8), 16) + row) % variants === variant;
 }
 
-/** Every second one, for long lists on the simulator. An even and an odd selection together have all. */
-export function selectedHalf<Item>(items: readonly Item[], selection?: string): readonly Item[] {
-  return items.filter((_, row) => isSelected({ row, variant: 0, variants: 2 }, selection));
+/** The suites on the simulator, which CI runs while it has time. The tables that select their own rows and the tests of earlier releases always run. */
+export function runsWhileTimeLasts(file: string): boolean {
+  return /(?:^|\/)test\/(?:contract\/(?!mistaken-|earlier-)|e2e\/|talos\/simulated\.)[^/]+$/.test(file);
+}
+
+/** Each selection begins with other items. Without a selection, the order stays. */
+export function inSelectedOrder<Item>(
+  items: readonly Item[],
+  nameOf: (item: Item) => string,
+  selection: string = process.env['ICHOR_SELECTION'] ?? '',
+): readonly Item[] {
+  if (selection === '') return items;
+  const rank = (item: Item): string =>
+    createHash('sha256')
+      .update(`${selection} ${nameOf(item)}`)
+      .digest('hex');
+  return items.toSorted((one, other) => rank(one).localeCompare(rank(other), 'en'));
 }

@@ -1,7 +1,7 @@
 /** The scenarios of the real cluster on the simulator. A difference between the two is a defect of the simulator. */
 import { resolve } from 'node:path';
 import { noteSkip } from '../support/real.ts';
-import { selectedHalf } from '../support/selection.ts';
+import { inSelectedOrder } from '../support/selection.ts';
 import { DEFAULT_TALOS } from './cluster/versions.ts';
 import { testScenarios } from './lab/scenario.ts';
 import { openScenarioBackend } from './lab/simulated-backend.ts';
@@ -11,6 +11,9 @@ for (const [name, fault] of Object.entries(KNOWN_FAILURES))
   noteSkip(`the scenario ${name} fails (${fault}): run \`npm run test:talos -- ${name}\``);
 
 testScenarios(
-  selectedHalf(SCENARIOS.filter(({ name, isRealOnly }) => !(name in KNOWN_FAILURES) && isRealOnly !== true)),
+  inSelectedOrder(
+    SCENARIOS.filter(({ name, isRealOnly }) => !(name in KNOWN_FAILURES) && isRealOnly !== true),
+    ({ name }) => name,
+  ),
   { open: openScenarioBackend, talos: DEFAULT_TALOS, logs: resolve('tmp/scenarios/simulator') },
 );

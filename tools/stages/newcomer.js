@@ -16,7 +16,7 @@ const OFFLINE = ['unshare', '--net', 'sh', '-c', 'ip link set lo up && exec "$@"
 const AS_NOBODY = ['setpriv', `--reuid=${NOBODY}`, `--regid=${NOBODY}`, '--clear-groups'];
 
 /** `path` is where Node.js and the other programs are looked for. CI leaves out what its other stages have run. */
-export async function testAsNewcomer(path, vitest, isCi) {
+export async function testAsNewcomer(path, vitest, { isCi, niceness }) {
   const home = realpathSync(mkdtempSync(join(tmpdir(), 'ichor-newcomer-')));
   const remove = () => rmSync(home, { recursive: true, force: true });
   process.once('exit', remove);
@@ -26,17 +26,21 @@ export async function testAsNewcomer(path, vitest, isCi) {
   if (isRoot) await execute(['chown', '-hR', `${NOBODY}:${NOBODY}`, home]);
   const env = [`HOME=${home}`, `PATH=${join(home, 'bin')}`, 'LANG=tr_TR.UTF-8', 'TZ=Asia/Kathmandu'];
   const run = (...command) =>
-    execute([
-      ...(isRoot ? [...OFFLINE, ...AS_NOBODY] : []),
-      'env',
-      '-i',
-      ...env,
-      'sh',
-      '-c',
-      'cd ~/ichor && exec "$@"',
-      'sh',
-      ...command,
-    ]);
+    execute(
+      [
+        ...(isRoot ? [...OFFLINE, ...AS_NOBODY] : []),
+        'env',
+        '-i',
+        ...env,
+        'sh',
+        '-c',
+        'cd ~/ichor && exec "$@"',
+        'sh',
+        ...command,
+      ],
+      {},
+      niceness,
+    );
 
   await (isCi ? run('env', 'ICHOR_UNIT_PART=newcomer', 'npm', 'test', '--', 'quick') : run('npm', 'test'));
   const tests = ['env', `ICHOR_E2E_CLI=${home}/ichor/dist/cli/main.cjs`, 'node', ...vitest];

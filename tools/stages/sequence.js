@@ -29,24 +29,16 @@ export function chooseStages(stages, args) {
 /** A stage gets the request, and fails by rejecting. Resolves with a result for each stage, including those that did not run. */
 export async function runStages(request, say) {
   const { chosen, keepsGoing } = request;
-  const results = [];
-  for (const group of inGroups(chosen)) {
-    const isStopped = !keepsGoing && results.some(({ state }) => state === 'FAILED');
-    if (isStopped) results.push(...group.map(({ name }) => ({ name, state: 'not run' })));
-    else results.push(...(await Promise.all(group.map((stage) => runStage(stage, request, say)))));
-  }
-  return results;
-}
-
-/** The stages of a group run at the same time. */
-function inGroups(stages) {
-  const groups = [];
-  for (const stage of stages) {
-    const group = groups.find(([{ name }]) => name === stage.runsBeside);
-    if (group === undefined) groups.push([stage]);
-    else group.push(stage);
-  }
-  return groups;
+  const results = new Map(chosen.map(({ name }) => [name, { name, state: 'not run' }]));
+  const runInTurn = async (stages) => {
+    for (const stage of stages) {
+      if (!keepsGoing && [...results.values()].some(({ state }) => state === 'FAILED')) return;
+      const running = runStage(stage, request, say).then((result) => results.set(stage.name, result));
+      await Promise.all([running, runInTurn(chosen.filter(({ runsBeside }) => runsBeside === stage.name))]);
+    }
+  };
+  await runInTurn(chosen.filter(({ runsBeside }) => !results.has(runsBeside)));
+  return [...results.values()];
 }
 
 async function runStage({ name, run }, request, say) {

@@ -34,6 +34,19 @@ test('a stage runs at the same time as the one that it names, and alone if that 
   expect(await statesOf([STAGES[1], beside])).toEqual(['FAILED', 'not run']);
 });
 
+test('the stages beside one stage run one after another', async () => {
+  const events = [];
+  const stage = (name, runsBeside) => ({
+    name,
+    runsBeside,
+    run: async () => events.push(`${name} starts`) && (await pass(), events.push(`${name} ends`)),
+  });
+
+  await runStages({ chosen: [stage('a'), stage('b', 'a'), stage('c', 'a'), stage('d')] }, () => undefined);
+
+  expect(events.join(', ')).toBe('a starts, b starts, a ends, b ends, c starts, c ends, d starts, d ends');
+});
+
 test('a plain run takes the sample and names the rest; --all takes the rest instead', () => {
   const stages = [{ name: 'quick', isSample: true }, STAGES[3]];
   const plain = chooseStages(stages, []);

@@ -11,6 +11,9 @@ import { REPORT_FILES } from './summary.js';
 export const VITEST = ['--max-semi-space-size=64', 'node_modules/vitest/vitest.mjs', 'run'];
 const REPORTERS = ['--reporter=default', '--reporter=./tools/progress.js', '--reporter=./tools/file-times.js'];
 const SETUP = ['node', 'tools/run.js', 'tools/test-setup.ts'];
+const BUILT_CLI = join(root, 'dist/cli/main.cjs');
+/** The niceness of what runs beside real Talos. Building and running that takes longest, so it goes first. */
+const BESIDE_TALOS = 5;
 
 /** The tests that depend on Node's own modules (files, keys, sockets), beyond those that the stage `newcomer` runs on the same Node.js. */
 const OLD_NODE_SUITES = [
@@ -49,7 +52,6 @@ function isRealRequired({ isAll, isCi }) {
 }
 
 const installPrograms = onlyOnce((request) => isRealRequired(request) && execute([...SETUP, '--packages']));
-/** The other stages do not go first: they would finish, and leave a processor idle beside the real cluster. */
 const buildTalos = building(() => TALOS_PROGRAMS, 0);
 const buildOracles = building(({ isCi }) => (isCi ? [] : ORACLES));
 const buildOthers = building(({ isCi }) => (isCi ? CI_PROGRAMS : ['--builds']));
@@ -82,36 +84,40 @@ export const STAGES = [
     ...testing(['unit'], [installPrograms]),
   },
   {
-    name: 'newcomer',
-    onRequest: 'plain `npm test` in a copy, without root, network or real programs',
-    run: inOrder(installPrograms, ({ isCi }) => testAsNewcomer(OLD_NODE_PATH, VITEST, isCi)),
-  },
-  {
     name: 'talos',
     onRequest: 'scenarios on real Talos, which need root and cgroup v1',
     startEarly: buildTalos,
     projects: ['talos'],
     run: inOrder(installPrograms, buildTalos, () => execute(['node', 'tools/test-talos.js', 'ci'], REPORT_FILES)),
   },
-  // The real cluster leaves half of the processor time unused, and tests on a virtual clock do not mind being slowed.
+  // The real cluster leaves half of the processor time unused.
+  {
+    name: 'newcomer',
+    runsBeside: 'talos',
+    onRequest: 'plain `npm test` in a copy, without root, network or real programs',
+    run: inOrder(installPrograms, ({ isCi }) =>
+      testAsNewcomer(OLD_NODE_PATH, VITEST, { isCi, niceness: BESIDE_TALOS }),
+    ),
+  },
+  {
+    name: 'old-node',
+    runsBeside: 'talos',
+    onRequest: 'the tests of files, keys and sockets on an older Node.js',
+    run: inOrder(installPrograms, buildCli, testOnOldNode),
+  },
   {
     name: 'contract',
     runsBeside: 'talos',
     onRequest: "all of test/contract, with every row of the tables; the comparisons with Talos' libraries",
     startEarly: buildOracles,
-    ...testing(['contract'], [installPrograms, buildCli, buildOracles], 5),
+    ...testing(['contract'], [installPrograms, buildCli, buildOracles], { niceness: BESIDE_TALOS, lastMinute: 38 }),
   },
   // These two projects share a stage because one keeps the processors busy while the other waits.
   {
     name: 'e2e',
     onRequest: 'all of test/e2e, the guides, all simulated scenarios, and the tests with real programs',
     startEarly: buildOthers,
-    ...testing(['e2e', 'real'], [installPrograms, buildCli, buildOthers]),
-  },
-  {
-    name: 'old-node',
-    onRequest: 'the tests of files, keys and sockets on an older Node.js',
-    run: inOrder(installPrograms, testOnOldNode),
+    ...testing(['e2e', 'real'], [installPrograms, buildCli, buildOthers], { lastMinute: 53 }),
   },
   // Last, so that the schedules use the time in which all other stages wait.
   { name: 'faults', onRequest: '300 fault schedules', startEarly: runSchedules, run: runSchedules },
@@ -121,8 +127,8 @@ export const STAGES = [
 export function selectionNotes({ isCi, chosen }) {
   if (!isCi || !chosen.some(({ name }) => name === 'contract' || name === 'e2e')) return [];
   return [
-    `Commit ${commit()} chose one of six states for each row of the mistaken-* tables, and half of the contract files, guides and simulated scenarios.`,
-    `\`ICHOR_SELECTION=${commit()} npm test -- contract e2e\` repeats that selection, and \`npm test -- --all\` runs the rest too.`,
+    `Commit ${commit()} chose one of six states for each row of the mistaken-* tables, and the order of the simulator's suites.`,
+    `\`ICHOR_SELECTION=${commit()} npm test -- contract e2e\` repeats those rows without a time limit, and \`npm test -- --all\` runs everything.`,
   ];
 }
 
@@ -134,13 +140,15 @@ function bin(name) {
   return join(root, 'node_modules/.bin', name);
 }
 
-function testing(projects, preparations, niceness = undefined) {
+/** After `lastMinute` of its run, CI starts no test that `runsWhileTimeLasts`. */
+function testing(projects, preparations, { niceness, lastMinute } = {}) {
   const run = (request) => {
     const env = {
       ...REPORT_FILES,
-      ICHOR_E2E_CLI: join(root, 'dist/cli/main.cjs'),
+      ICHOR_E2E_CLI: BUILT_CLI,
       ...(isRealRequired(request) && { ICHOR_TEST_REAL: '1' }),
       ...(request.isCi && { ICHOR_BUILT: CI_PROGRAMS.join(' '), ICHOR_SELECTION: commit(), ICHOR_UNIT_PART: 'unit' }),
+      ...(request.isCi && lastMinute && { ICHOR_UNTIL: String(performance.timeOrigin + lastMinute * 60_000) }),
     };
     return execute(['node', ...VITEST, ...projects.map((name) => `--project=${name}`), ...REPORTERS], env, niceness);
   };
@@ -163,10 +171,10 @@ function building(namesFor, niceness = 10) {
 }
 
 async function testOnOldNode() {
-  const env = { ...REPORT_FILES, PATH: OLD_NODE_PATH };
+  const env = { ...REPORT_FILES, ICHOR_E2E_CLI: BUILT_CLI, PATH: OLD_NODE_PATH };
   await execute(['node', '--version'], env);
   for (const [project, ...files] of OLD_NODE_SUITES)
-    await execute(['node', ...VITEST, `--project=${project}`, ...REPORTERS, ...files], env);
+    await execute(['node', ...VITEST, `--project=${project}`, ...REPORTERS, ...files], env, BESIDE_TALOS);
 }
 
 function inOrder(...tasks) {
