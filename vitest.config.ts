@@ -16,7 +16,7 @@ const common = {
   setupFiles: ['tools/register-typescript.js', 'test/support/seed.ts'],
   // Go programs that run for a moment spend much of it on collecting garbage.
   env: { GOGC: '400' },
-  ...(process.env['ICHOR_UNTIL'] !== undefined && { runner: 'test/support/time-limit.ts' }),
+  ...(process.env['ICHOR_UNTIL'] !== undefined && { runner: 'tools/time-limit.js' }),
 };
 const unitTimeouts = { testTimeout: 120_000, hookTimeout: 120_000 };
 const inProcess = { ...common, pool: 'threads' as const };
