@@ -11,7 +11,6 @@ import { REPORT_FILES } from './summary.js';
 export const VITEST = ['--max-semi-space-size=64', 'node_modules/vitest/vitest.mjs', 'run'];
 const REPORTERS = ['--reporter=default', '--reporter=./tools/progress.js', '--reporter=./tools/file-times.js'];
 const SETUP = ['node', 'tools/run.js', 'tools/test-setup.ts'];
-const BUILT_CLI = join(root, 'dist/cli/main.cjs');
 /** The niceness of what runs beside real Talos. Building and running that takes longest, so it goes first. */
 const BESIDE_TALOS = 5;
 
@@ -57,8 +56,8 @@ const buildOracles = building(({ isCi }) => (isCi ? [] : ORACLES));
 const buildOthers = building(({ isCi }) => (isCi ? CI_PROGRAMS : ['--builds']));
 const buildCli = onlyOnce(() => execute(['node', 'tools/build.js', '--cli']));
 /** Fifty schedules of each property, in the time in which other stages wait for processes and sockets. */
-const runSchedules = onlyOnce(() =>
-  inBackground(execute(['node', 'tools/fault-schedules.js', '300', '--from', '0'], {}, 19)),
+const runSchedules = onlyOnce((request) =>
+  inBackground(execute(['node', 'tools/fault-schedules.js', '300', '--from', '0'], timeLimit(request, 58), 19)),
 );
 
 /**
@@ -103,7 +102,7 @@ export const STAGES = [
     name: 'old-node',
     runsBeside: 'talos',
     onRequest: 'the tests of files, keys and sockets on an older Node.js',
-    run: inOrder(installPrograms, buildCli, testOnOldNode),
+    run: inOrder(installPrograms, testOnOldNode),
   },
   {
     name: 'contract',
@@ -117,7 +116,7 @@ export const STAGES = [
     name: 'e2e',
     onRequest: 'all of test/e2e, the guides, all simulated scenarios, and the tests with real programs',
     startEarly: buildOthers,
-    ...testing(['e2e', 'real'], [installPrograms, buildCli, buildOthers], { lastMinute: 53 }),
+    ...testing(['e2e', 'real'], [installPrograms, buildCli, buildOthers], { lastMinute: 50 }),
   },
   // Last, so that the schedules use the time in which all other stages wait.
   { name: 'faults', onRequest: '300 fault schedules', startEarly: runSchedules, run: runSchedules },
@@ -140,15 +139,20 @@ function bin(name) {
   return join(root, 'node_modules/.bin', name);
 }
 
-/** After `lastMinute` of its run, CI starts no test that `runsWhileTimeLasts`. */
+/** After this minute of its run, CI starts no test that `runsWhileTimeLasts`, and ends the fault schedules. */
+function timeLimit({ isCi }, minute) {
+  if (!isCi || minute === undefined) return {};
+  return { ICHOR_UNTIL: String(performance.timeOrigin + minute * 60_000), ICHOR_LATE: REPORT_FILES.ICHOR_LATE };
+}
+
 function testing(projects, preparations, { niceness, lastMinute } = {}) {
   const run = (request) => {
     const env = {
       ...REPORT_FILES,
-      ICHOR_E2E_CLI: BUILT_CLI,
+      ICHOR_E2E_CLI: join(root, 'dist/cli/main.cjs'),
       ...(isRealRequired(request) && { ICHOR_TEST_REAL: '1' }),
       ...(request.isCi && { ICHOR_BUILT: CI_PROGRAMS.join(' '), ICHOR_SELECTION: commit(), ICHOR_UNIT_PART: 'unit' }),
-      ...(request.isCi && lastMinute && { ICHOR_UNTIL: String(performance.timeOrigin + lastMinute * 60_000) }),
+      ...timeLimit(request, lastMinute),
     };
     return execute(['node', ...VITEST, ...projects.map((name) => `--project=${name}`), ...REPORTERS], env, niceness);
   };
@@ -171,7 +175,7 @@ function building(namesFor, niceness = 10) {
 }
 
 async function testOnOldNode() {
-  const env = { ...REPORT_FILES, ICHOR_E2E_CLI: BUILT_CLI, PATH: OLD_NODE_PATH };
+  const env = { ...REPORT_FILES, PATH: OLD_NODE_PATH };
   await execute(['node', '--version'], env);
   for (const [project, ...files] of OLD_NODE_SUITES)
     await execute(['node', ...VITEST, `--project=${project}`, ...REPORTERS, ...files], env, BESIDE_TALOS);

@@ -40,7 +40,7 @@ function lateFiles() {
   const late = readLines(REPORT_FILES.ICHOR_LATE).map((line) => line.split('\t'));
   return [...new Set(late.map(([how]) => how))].map((how) => {
     const files = late.flatMap(([one, file]) => (one === how ? [file] : []));
-    return `SKIPPED ${how} within CI's time (${files.length}): ${files.join(' ')}`;
+    return `SKIPPED ${how} within CI's time (${files.length}): ${files.join(', ')}`;
   });
 }
 
