@@ -1,13 +1,13 @@
 /** Turns evidence into causes: runs every rule, groups consequences under their cause, and ranks the causes. Pure. */
 import type { Evidence } from './evidence.ts';
-import { matcherOf, COMPONENTS, type FailureScope, type Rule, type Severity, type Detection } from './rule.ts';
+import { matcherOf, COMPONENTS, type FailureScope, type Rule, type Severity, type Problem, type RuleDetection, isError } from './rule.ts';
 import { RULES } from './rules/all.ts';
 import { UNLISTED_SOURCES } from './sources.ts';
 import { optional } from '../base/record.ts';
 import { nodeNames } from '../base/node-names.ts';
 import type { Condition } from './condition.ts';
-import { resolveRemedies, type RemedyCommand } from './remedy.ts';
-import { remedyByOrigin } from './setting-origin.ts';
+import { resolveRemedies, type Remedy, type RemedyCommand } from './remedy.ts';
+import { adviseByOrigin } from './origin/advice.ts';
 import { upgradeEvidence } from './older-reports.ts';
 
 export interface Fault {
@@ -35,25 +35,46 @@ export interface Cause extends Fault {
   readonly consequences: readonly Fault[];
 }
 
-interface RuleDetection extends Detection {
-  readonly rule: Rule;
-}
-
 const MAX_EVIDENCE_LINES = 6;
 
 /** Returns errors before warnings, each in boot order. */
 export function diagnose(report: Evidence, rules: readonly Rule[] = RULES): readonly Cause[] {
   const evidence = upgradeEvidence(report);
+  const roots = findRoots(evidence, rules);
+  const problems = problemsAmong(roots);
+  const advise = adviseByOrigin(problems, evidence);
+  const causes = problems.map((group) => {
+    const following = [...roots].flatMap(([one, root]) => (one !== root && group.includes(root) ? one : []));
+    // Most nodes of a large group have the same remedy.
+    const remedies = [...new Set(group.map(({ rule, remedy = rule.remedy }) => remedy))];
+    return causeOf(group, following, new Map(remedies.map((remedy) => [remedy, advise(group, remedy)])));
+  });
+  const restated = restatedChecks(causes, evidence.conditions);
+  return causes
+    .filter(({ rule, subject = '' }) => rule !== 'check-waits' || !restated.has(subject))
+    .filter(({ rule, consequences }) => rule !== TRANSITIONS.boot || consequences.length > 0)
+    .toSorted((left, right) => Number(left.severity === 'warning') - Number(right.severity === 'warning'));
+}
+
+/** The faults that no other one explains. */
+export function findProblems(evidence: Evidence): readonly Problem[] {
+  return problemsAmong(findRoots(evidence, RULES));
+}
+
+type Roots = ReadonlyMap<RuleDetection, RuleDetection>;
+
+function problemsAmong(roots: Roots): readonly Problem[] {
+  return groupIdenticalFaults([...roots].flatMap(([one, root]) => (one === root ? one : [])));
+}
+
+/** Maps each fault to its cause, or to itself. The faults are in boot order. */
+function findRoots(evidence: Evidence, rules: readonly Rule[]): Roots {
   const { sources = UNLISTED_SOURCES } = evidence;
   const read = new Set<string>(sources);
   const all = rules
     .filter(({ reads = [] }) => reads.every((source) => read.has(source)))
     .flatMap((rule) =>
-      (rule.find?.(evidence, matcherOf(rule)) ?? []).map((detection): RuleDetection => ({
-        ...detection,
-        ...optional('remedy', remedyByOrigin(rule, detection, evidence)),
-        rule,
-      })),
+      (rule.find?.(evidence, matcherOf(rule)) ?? []).map((detection): RuleDetection => ({ ...detection, rule })),
     )
     .toSorted((left, right) => rankOf(left) - rankOf(right));
   const hidden = new Set(all.flatMap(({ hides = [] }) => hides));
@@ -74,16 +95,7 @@ export function diagnose(report: Evidence, rules: readonly Rule[] = RULES): read
     roots.set(one, root);
     return root;
   };
-  for (const one of found) rootOf(one);
-  const causes = groupIdenticalFaults(found.filter((one) => roots.get(one) === one)).map((group) => {
-    const following = [...roots].flatMap(([one, root]) => (one !== root && group.includes(root) ? one : []));
-    return causeOf(group, following);
-  });
-  const restated = restatedChecks(causes, evidence.conditions);
-  return causes
-    .filter(({ rule, subject = '' }) => rule !== 'check-waits' || !restated.has(subject))
-    .filter(({ rule, consequences }) => rule !== TRANSITIONS.boot || consequences.length > 0)
-    .toSorted((left, right) => Number(left.severity === 'warning') - Number(right.severity === 'warning'));
+  return new Map(found.map((one) => [one, rootOf(one)]));
 }
 
 /** The rules that match an error message or rule id. */
@@ -126,10 +138,6 @@ function isFallback({ follows = [], component }: Rule): boolean {
   return follows.includes(component);
 }
 
-function isError({ severity, rule }: RuleDetection): boolean {
-  return (severity ?? rule.severity) !== 'warning';
-}
-
 /** True if the fault `cause` can explain the fault `effect`. A warning never explains another fault. */
 function explains(cause: RuleDetection, effect: RuleDetection): boolean {
   if (!isError(cause) || (effect.follows ?? effect.rule.follows)?.includes(cause.rule.component) !== true) return false;
@@ -142,11 +150,9 @@ function sharesNode(cause: RuleDetection, effect: RuleDetection): boolean {
   return cause.node === undefined || [effect.node, ...(effect.involves ?? [])].some((node) => touched.has(node));
 }
 
-type Group = readonly [RuleDetection, ...RuleDetection[]];
-
 /** Groups identical faults across nodes. */
-function groupIdenticalFaults(found: readonly RuleDetection[]): readonly Group[] {
-  const groups = new Map<string, Group>();
+function groupIdenticalFaults(found: readonly RuleDetection[]): readonly Problem[] {
+  const groups = new Map<string, Problem>();
   for (const one of found) {
     const key = `${one.rule.id} ${one.message} ${one.subject}`;
     const earlier = groups.get(key);
@@ -155,7 +161,7 @@ function groupIdenticalFaults(found: readonly RuleDetection[]): readonly Group[]
   return [...groups.values()];
 }
 
-function faultOf(group: Group): Fault {
+function faultOf(group: Problem): Fault {
   const [{ rule, message = rule.title, subject }] = group;
   return {
     rule: rule.id,
@@ -165,9 +171,9 @@ function faultOf(group: Group): Fault {
   };
 }
 
-function causeOf(group: Group, following: readonly RuleDetection[]): Cause {
+function causeOf(group: Problem, following: readonly RuleDetection[], advice: ReadonlyMap<Remedy, Remedy>): Cause {
   const [{ rule }] = group;
-  const { text, commands } = resolveRemedies(group.map(({ node, remedy = rule.remedy }) => ({ node, remedy })));
+  const { text, commands } = resolveRemedies(group.map(({ node, remedy = rule.remedy }) => ({ node, remedy: advice.get(remedy) ?? remedy })));
   const fault = faultOf(group);
   const lines = group.flatMap((one) =>
     one.evidence.map((line) => (fault.nodes.length > 1 ? `${one.node}: ${line}` : line)),
@@ -192,7 +198,7 @@ function widestFailureScope(found: readonly RuleDetection[]): FailureScope | und
   return all.includes('run') ? 'run' : all.find(Boolean);
 }
 
-function summaryOf([{ summary, evidence, node }]: Group, { nodes, message }: Fault): string {
+function summaryOf([{ summary, evidence, node }]: Problem, { nodes, message }: Fault): string {
   const names = nodeNames(nodes);
   const detail = nodes.length > 1 ? ` (${node}: ${evidence[0]})` : `: ${evidence[0]}`;
   const text = summary?.(names, nodes.length > 1) ?? `${names && `${names}: `}${message}${detail}`;

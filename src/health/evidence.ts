@@ -46,6 +46,10 @@ export interface Evidence {
   readonly whyNoKubernetes?: string | undefined;
   /** The objects of Talos' built-in manifests that the cluster lacks. */
   readonly missingObjects?: readonly MissingObject[] | undefined;
+  /** The objects of add-ons that somebody has deleted or edited, and the edited ones of Talos' manifests if they may cause a fault. */
+  readonly changedObjects?: readonly ChangedObject[] | undefined;
+  /** The nodes whose maintenance window is closed. */
+  readonly closedWindows?: readonly string[] | undefined;
   /** The CNI agents that run, in any namespace. */
   readonly networkAgents?:
     | readonly { readonly product: string; readonly object: string; readonly isIchors: boolean }[]
@@ -57,6 +61,29 @@ export interface Evidence {
   readonly conditions: readonly Condition[];
   /** Failed reads, each with its reason. */
   readonly unread: readonly string[];
+}
+
+export interface ChangedObject {
+  /** `ConfigMap kube-system/coredns` */
+  readonly object: string;
+  /** Absent if the object is deleted. */
+  readonly editedBy?: string;
+  /** Absent for an object of Talos' manifests. */
+  readonly addon?: { readonly name: string; readonly product: string };
+}
+
+export interface FileSetting {
+  /** `v1alpha1`, `Kind` or `Kind/name` */
+  readonly document: string;
+  readonly path: string;
+  /** `cluster.yaml:17` */
+  readonly where: string;
+  /** The part of the value that the evidence of a fault quotes. */
+  readonly value?: string;
+  /** The value comes from a secret, which the doctor does not open. */
+  readonly hasSecret?: true;
+  /** The objects that an inline manifest defines. */
+  readonly objects?: readonly string[];
 }
 
 /** A run that is currently changing the cluster, from any process or computer. */
@@ -91,8 +118,8 @@ export interface NodeEvidence extends Partial<NodeReadings> {
     readonly kernelArgs?: readonly string[];
     /** The file has a use for an attached boot medium, or Ichor sets the boot order itself. */
     readonly keepsBootMedium?: true;
-    /** The file's settings that can cause one of the node's faults, each with its file and line. Only the doctor reads them. */
-    readonly settings?: readonly { readonly name: string; readonly where: string }[];
+    /** The file's settings that can cause one of the node's faults, or that hold a secret. Only the doctor reads them. */
+    readonly settings?: readonly FileSetting[];
   };
   readonly reached: Reached;
   readonly facts: Partial<FactValues>;

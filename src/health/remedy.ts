@@ -9,6 +9,8 @@ export interface RemedyCommand {
   readonly role: 'cure' | 'conditional' | 'inspect';
   /** The program and its arguments, unquoted. Never includes a consent. */
   readonly argv: readonly string[];
+  /** The values of `--confirm` that the command needs. The text of the remedy has them. */
+  readonly confirm?: readonly string[];
 }
 
 /** The word NODE, in prose or as an argument, stands for the node's name. */
@@ -25,6 +27,13 @@ export function conditional(words: string, ...values: readonly string[]): Remedy
 
 export function inspect(words: string, ...values: readonly string[]): RemedyCommand {
   return { ...cure(words, ...values), role: 'inspect' };
+}
+
+/** `object` is a title such as `ConfigMap kube-system/coredns`. */
+export function deleteCommand(object: string): RemedyCommand {
+  const [, kind = '', namespace, name = ''] = /^(\S+) (?:([^/]+)\/)?(.*)$/.exec(object) ?? [];
+  const place = namespace === undefined ? [] : ['-n', namespace];
+  return conditional('kubectl', ...place, 'delete', `${kind.toLowerCase()}/${name}`);
 }
 
 export function remedyText(remedy: Remedy): string {
@@ -55,7 +64,8 @@ export function resolveRemedies(found: readonly { readonly remedy: Remedy; reado
       const own = remedy[index];
       if (typeof own !== 'object') continue;
       const argv = own.argv.map((word) => (word === 'NODE' ? node : word));
-      byLine.set(`\`${argv.map(shellWord).join(' ')}\``, { role: own.role, argv });
+      const consent = own.confirm === undefined ? [] : ['--confirm', own.confirm.join(',')];
+      byLine.set(`\`${[...argv, ...consent].map(shellWord).join(' ')}\``, { ...own, argv });
     }
     commands.push(...byLine.values());
     text += [...byLine.keys()].slice(0, MAX_PRINTED_COMMANDS).join(' and ');

@@ -65,6 +65,18 @@ export type FailureScope = 'status' | 'run';
 /** A phase in which some of a node's components are expected to be down: an install or boot, or an Ichor run. */
 export type Transition = 'boot' | 'run';
 
+/**
+ * A path such as `machine.kubelet.extraArgs` or `ResolverConfig.nameservers`, without list positions. It covers all settings below it. A `quoted`
+ * one counts only if the evidence has its key or value.
+ */
+export type SettingPattern = string | { readonly quoted: string };
+
+export interface ObjectPattern {
+  readonly kinds: readonly string[];
+  /** Whose objects they are. Default: the part or add-on that the evidence names. */
+  readonly of?: 'coredns' | 'kube-proxy' | 'cni';
+}
+
 export interface Rule {
   /** Stable, kebab-case, and equal to the rule's file name. */
   readonly id: string;
@@ -90,10 +102,16 @@ export interface Rule {
   /** How to fix the fault. */
   readonly remedy: Remedy;
   /**
-   * Matches the names of the machine config's settings that can cause the fault. `setting-origin.ts` then says where the setting comes from, and
-   * replaces `remedy` if no edit of the file would cure it.
+   * The settings of the machine config that can cause the fault. `origin/advice.ts` then names the file's line, or replaces `remedy` if the
+   * setting is not from the file. Empty if `remedy` speaks of the file although no setting of the config is at fault.
    */
-  readonly setting?: RegExp;
+  readonly settings?: readonly SettingPattern[];
+  /** The objects of Talos' manifests or of an add-on that can cause the fault if somebody edits them. */
+  readonly objects?: ObjectPattern;
+  /** Replaces `remedy` if neither the file nor the node's config has such a setting. */
+  readonly withoutSetting?: Remedy;
+  /** What is left to do once the setting is corrected, wherever it came from. It begins with a space. */
+  readonly afterwards?: Remedy;
   /** Parts of error messages; `…` stands for anything. Case does not matter. */
   readonly texts?: Readonly<Partial<Record<MessageSource, readonly string[]>>>;
   /** Absent if the fault shows only in a command's error message. */
@@ -121,12 +139,28 @@ export interface Detection {
   readonly normalDuring?: readonly Transition[];
   /** Those of the rule's `follows` that can produce this very evidence. */
   readonly follows?: readonly Component[];
+  /** Replace those of the rule. */
+  readonly settings?: readonly SettingPattern[];
+  readonly objects?: ObjectPattern;
+  /** The user's objects that are at fault, such as `ResourceQuota kube-system/small`. An inline manifest of the file may define them. */
+  readonly culprits?: readonly string[];
   /** Distinguishes faults of the same rule: the name of a check or certificate. */
   readonly subject?: string;
   /** Builds the `ichor status` line for all nodes with this fault. Default: the message and the first line of evidence. */
   readonly summary?: (nodes: string, isPlural: boolean) => string;
   /** True if the fault often clears within seconds, like a VIP move or a slow answer. It is observed again before a verdict. */
   readonly mayPass?: boolean;
+}
+
+export interface RuleDetection extends Detection {
+  readonly rule: Rule;
+}
+
+/** The same fault on one or more nodes. */
+export type Problem = readonly [RuleDetection, ...RuleDetection[]];
+
+export function isError({ severity, rule }: RuleDetection): boolean {
+  return (severity ?? rule.severity) !== 'warning';
 }
 
 export function matcherOf({ texts = {} }: Rule): TextMatcher {

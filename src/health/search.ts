@@ -138,11 +138,16 @@ export function onPods(find: (pod: TroubledPod, matches: TextMatcher) => readonl
 
 export const inPods: Finder = onPods(({ messages }, matches) => messages.filter(matches));
 
-export const inVolumes: Finder = onNodes(({ facts }, _, matches) => ({
-  evidence: (facts.volumes ?? [])
-    .filter(({ phase, error = '' }) => phase !== 'ready' && matches(error))
-    .map(({ id, error = '' }) => `volume ${id}: ${condenseMessage(error)}`),
-}));
+export const inVolumes: Finder = onNodes(({ facts }, _, matches) =>
+  ofVolumes((facts.volumes ?? []).filter(({ phase, error = '' }) => phase !== 'ready' && matches(error))),
+);
+
+export function ofVolumes(volumes: readonly { readonly id: string; readonly error?: string }[]): Omit<Detection, 'node'> {
+  return {
+    evidence: volumes.map(({ id, error = '' }) => `volume ${id}: ${condenseMessage(error)}`),
+    settings: volumes.map(({ id }) => (id.startsWith('u-') ? `UserVolumeConfig/${id.slice(2)}` : `VolumeConfig/${id}`)),
+  };
+}
 
 /** Failed pulls of the installer, of services, of static pods and of other pods. */
 export function failedPulls(node: NodeEvidence, evidence: Evidence): readonly string[] {

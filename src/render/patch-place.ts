@@ -6,6 +6,9 @@ import type { TextPosition } from '../talos/documents/finding.ts';
 import { positionAt } from '../talos/documents/position.ts';
 import { resolveAlias, type YamlNode } from '../talos/yaml/node.ts';
 import { parseDocuments } from '../talos/yaml/parse.ts';
+import { once } from '../base/once.ts';
+import { fieldsOf, isRecord, optional, textField } from '../base/record.ts';
+import { configValues } from '../talos/config-values.ts';
 
 type Path = readonly (string | number)[];
 
@@ -42,6 +45,54 @@ export function createPatchLocator(
     const root = roots.find((one) => matchesDocument(one, document));
     return positionInPatch(patch, keys, root === undefined ? undefined : positionAt(root, keys));
   };
+}
+
+export function leavesOf(value: unknown): readonly { readonly keys: Path; readonly value: string }[] {
+  const entries: readonly (readonly [string | number, unknown])[] | undefined = Array.isArray(value)
+    ? [...value.entries()]
+    : isRecord(value)
+      ? Object.entries(value)
+      : undefined;
+  return (
+    entries?.flatMap(([key, inner]) => leavesOf(inner).map((leaf) => ({ ...leaf, keys: [key, ...leaf.keys] }))) ?? [
+      { keys: [], value: String(value) },
+    ]
+  );
+}
+
+/**
+ * Returns a lookup of where the patch has a single value of the merged config. Its path there may differ: lists are appended to, and fields
+ * of an older form move into documents. Of several equal values, the one whose path ends most alike is taken.
+ */
+export function createValueLocator(
+  patch: Patch,
+  minor: TalosMinor,
+): (document: PatchedDocument, path: Path, value: string) => SourcePosition | undefined {
+  const leaves = once(() =>
+    (patch.written === undefined ? (configValues(patch.text) ?? []) : [patch.written.value]).flatMap((whole) => {
+      const [kind = 'v1alpha1', name] = ['kind', 'name'].map((key) => textField(fieldsOf(whole), key));
+      return leavesOf(whole).map((leaf) => ({ ...leaf, document: { kind, ...optional('name', name) } }));
+    }),
+  );
+  const roots = once(() => parseDocuments(patch.text, minor));
+  return (document, path, value) => {
+    const likeness = (leaf: ReturnType<typeof leaves>[number]): number =>
+      commonEnding(leaf.keys, path) + Number(document.name !== undefined && leaf.document.name === document.name);
+    const [best, second] = leaves()
+      .filter((leaf) => leaf.value === value)
+      .toSorted((left, right) => likeness(right) - likeness(left));
+    if (best === undefined || (second !== undefined && likeness(best) === 0)) return undefined;
+    if (patch.written !== undefined) return positionInPatch(patch, best.keys);
+    const root = roots().find((one) => matchesDocument(one, best.document));
+    return root && positionInPatch(patch, best.keys, positionAt(root, best.keys));
+  };
+}
+
+/** How many keys are equal at the end of both paths. */
+function commonEnding(...paths: readonly Path[]): number {
+  const [one = [], other = []] = paths.map((path) => path.filter((step) => typeof step === 'string').toReversed());
+  const first = one.findIndex((key, index) => key !== other[index]);
+  return first < 0 ? one.length : first;
 }
 
 function matchesDocument(root: YamlNode, { kind, name }: PatchedDocument): boolean {

@@ -6,7 +6,7 @@ import { SOUND, load } from '../../test/support/cluster-file.ts';
 import type { SecretsBundle } from '../talos/secrets-bundle.ts';
 import { annotate, layerText } from './annotate.ts';
 import type { RenderInput } from './layers.ts';
-import { explainPath, replay } from './provenance.ts';
+import { explainPath, replay, settingsOfFile } from './provenance.ts';
 import { renderNode } from './render.ts';
 
 const BUNDLE: SecretsBundle = parse(
@@ -20,7 +20,7 @@ patches:
   - { apiVersion: v1alpha1, kind: RegistryMirrorConfig, name: docker.io, endpoints: [{ url: "https://m.example" }] }
 `;
 
-async function input(text = TEXT, name = 'w-1'): Promise<RenderInput> {
+async function input(text: Parameters<typeof load>[0] = TEXT, name = 'w-1'): Promise<RenderInput> {
   const { cluster, findings } = await load(text);
   const node = cluster?.nodes.find((candidate) => candidate.name === name);
   if (cluster === undefined || node === undefined) throw new Error(JSON.stringify(findings));
@@ -96,4 +96,15 @@ describe('annotate', () => {
     const plain = (text: string): unknown => parseAllDocuments(text).map((document): unknown => document.toJS());
     expect(plain(annotated)).toEqual(plain(config));
   });
+});
+
+test.each(['v1.13.9', 'v1.14.1'])('Talos %s: a setting has the line of its own key or list entry', async (talos) => {
+  const patch = 'machine:\n  kubelet:\n    extraArgs:\n      v: "2"\n      node-status-max-images: "2"\n    clusterDNS:\n      - 10.96.0.10\n      - 10.96.0.53\n';
+  const files = { 'cluster.yaml': `${SOUND.replace('v1.13.9', talos)}patches: [kubelet.yaml]\n`, 'kubelet.yaml': patch };
+
+  const settings = settingsOfFile(await input(files, 'cp-1'));
+
+  const lineOf = (end: string) =>
+    settings.flatMap(({ path, where }) => (path.endsWith(end) ? `${where.file}:${where.line}` : [])).join();
+  expect(['max-images', 'clusterDNS[1]', 'gateway'].map(lineOf)).toEqual(['kubelet.yaml:5', 'kubelet.yaml:8', 'cluster.yaml:8']);
 });

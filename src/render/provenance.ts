@@ -12,7 +12,7 @@ import { etcdFormForPatch, finalEtcdForm } from './etcd-form.ts';
 import { renderFragments } from './fragments.ts';
 import { layersOf, type RenderInput } from './layers.ts';
 import { OlderPatches } from './older-patch.ts';
-import { createPatchLocator } from './patch-place.ts';
+import { createPatchLocator, createValueLocator, leavesOf } from './patch-place.ts';
 import { withPatchErrors } from './renderer.ts';
 import { withoutRepeatedNames } from './certificate-names.ts';
 
@@ -53,6 +53,7 @@ interface Snapshot {
   readonly documents: readonly Document[];
   /** Finds a value's source position. Set only for patch layers. */
   readonly placeOf?: ReturnType<typeof createPatchLocator>;
+  readonly findValue?: ReturnType<typeof createValueLocator>;
 }
 
 /**
@@ -86,11 +87,11 @@ export function replay(input: RenderInput): Replay {
   const recordLayer = (
     layer: ConfigLayer,
     documents: readonly ConfigDocument[],
-    placeOf?: Snapshot['placeOf'],
+    locators: Pick<Snapshot, 'placeOf' | 'findValue'> = {},
   ): void => {
     typed = documents;
     const plain = plainDocuments(finalEtcdForm(withoutRepeatedNames(documents), node.talos), patcher.context);
-    snapshots.push({ layer, documents: plain, ...(placeOf !== undefined && { placeOf }) });
+    snapshots.push({ layer, documents: plain, ...locators });
   };
   recordLayer({ kind: 'talos', talos: node.talos }, typed);
   for (const setting of layers.settings) {
@@ -105,7 +106,10 @@ export function replay(input: RenderInput): Replay {
         ? { documents: typed }
         : patcher.apply(etcdFormForPatch(typed, text, node.talos), patcher.load(text));
     });
-    recordLayer({ kind: 'patch', origin: patch.origin }, documents, createPatchLocator(patch, layers.minor));
+    recordLayer({ kind: 'patch', origin: patch.origin }, documents, {
+      placeOf: createPatchLocator(patch, layers.minor),
+      findValue: createValueLocator(patch, layers.minor),
+    });
   }
   return { snapshots };
 }
@@ -114,27 +118,68 @@ export interface FileSetting {
   /** `v1alpha1`, `Kind` or `Kind/name` */
   readonly document: string;
   readonly path: string;
+  readonly value: string;
   readonly where: SourcePosition;
 }
 
 /** The values of the final config that a line of the user's files has set. */
-export function settingsOfFile(replayed: Replay): readonly FileSetting[] {
-  return (replayed.snapshots.at(-1)?.documents ?? []).flatMap(({ kind = 'v1alpha1', name, value }) =>
-    leafPaths(value).flatMap((keys) => {
-      const layer = findSourceLayer(replayed, { kind, ...(name !== undefined && { name }) }, keys);
-      const where = layer?.kind === 'talos' ? undefined : layer?.origin?.where;
+export function settingsOfFile(input: RenderInput): readonly FileSetting[] {
+  const replayed = replay(input);
+  const { snapshots } = replayed;
+  return (snapshots.at(-1)?.documents ?? []).flatMap(({ kind = 'v1alpha1', name, value: whole }) =>
+    settingLeaves(whole).flatMap(({ keys, value }) => {
+      const document = { kind, ...(name !== undefined && { name }) };
+      const layer = findSourceLayer(replayed, document, keys);
+      if (layer === undefined || layer.kind === 'talos') return [];
+      const source = snapshots.findLast(
+        (_, index) => String(valueIn(snapshots[index - 1], document, keys)) !== value,
+      );
+      const exact = layer.kind === 'patch' ? source?.findValue?.(document, keys, value) : ownKey(input, layer.key, [kind, ...keys]);
+      const where = exact ?? layer.origin?.where;
       const path = keys
         .map((key) => (typeof key === 'number' ? `[${key}]` : `.${key}`))
         .join('')
         .slice(1);
-      return where === undefined ? [] : { document: name === undefined ? kind : `${kind}/${name}`, path, where };
+      return where === undefined ? [] : { document: name === undefined ? kind : `${kind}/${name}`, path, value, where };
     }),
   );
 }
 
-function leafPaths(value: PlainValue | undefined): readonly (readonly (string | number)[])[] {
-  const keys = isList(value) ? [...value.keys()] : isRecord(value) ? Object.keys(value) : undefined;
-  return keys?.flatMap((key) => leafPaths(valueAt(value, [key])).map((rest) => [key, ...rest])) ?? [[]];
+/** A document's name counts only if it has nothing else, as for a kernel module. */
+function settingLeaves(document: PlainValue): ReturnType<typeof leavesOf> {
+  const leaves = leavesOf(document).filter(({ keys: [key] }) => key !== 'apiVersion' && key !== 'kind');
+  return leaves.length === 1 ? leaves : leaves.filter(({ keys: [key] }) => key !== 'name');
+}
+
+function valueIn(
+  snapshot: Snapshot | undefined,
+  document: DocumentName,
+  path: readonly (string | number)[],
+): PlainValue | undefined {
+  return valueAt(snapshot?.documents.find((candidate) => matchesDocumentName(candidate, document))?.value, path);
+}
+
+/** One layer renders a node's links, and one its registration. These parts of them have keys of their own in the cluster file. */
+const OWN_KEYS: Readonly<Record<string, string>> = {
+  gateway: 'gateway',
+  mtu: 'mtu',
+  vip: 'vip',
+  Layer2VIPConfig: 'vip',
+  labels: 'labels',
+  nodeLabels: 'labels',
+  taints: 'taints',
+  nodeTaints: 'taints',
+  registerWithTaints: 'taints',
+};
+
+function ownKey(
+  { cluster, node }: RenderInput,
+  layerKey: string,
+  path: readonly (string | number)[],
+): SourcePosition | undefined {
+  const [key] = layerKey.startsWith('nodes.') ? path.flatMap((step) => OWN_KEYS[step] ?? []) : [];
+  if (key === undefined) return undefined;
+  return cluster.originOf(['nodes', node.name, key])?.where ?? cluster.originOf(['network', key])?.where;
 }
 
 /** Finds the config layer that set the final value at a path. */

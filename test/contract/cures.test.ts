@@ -83,7 +83,6 @@ const saveBackup: Action = async ({ lab, folder }) => {
 
 const LARGER_QUOTA = {
   ...ADVICE['etcd-full'],
-  confirm: 'reboot:cp-1',
   work: patched({ cluster: { etcd: { extraArgs: { 'quota-backend-bytes': String(2 ** 32) } } } }),
 };
 const HANGS = {

@@ -1,36 +1,217 @@
-/** The doctor's advice for a faulty setting, with real renderings and differences: by the file and by hand, in both forms of the config. */
+/**
+ * A faulty setting is made once by the file and once by hand. The doctor must name the file's line or the hand edit, and the printed command
+ * must cure in that state. The simulator has no packets, so a row may add the symptom to the evidence.
+ */
 import { expect, test } from 'vitest';
-import { withFileSettings } from '../../src/app/diagnosis/file-settings.ts';
-import { diagnose } from '../../src/health/diagnose.ts';
-import { fileOf } from '../support/cluster-shape.ts';
-import { operatorWorld, type OperatorWorld } from '../support/example-world.ts';
+import { parseArgs } from 'node:util';
+import { withOrigins } from '../../src/app/diagnosis/origins.ts';
+import { diagnose, type Cause } from '../../src/health/diagnose.ts';
+import { gatherEvidence } from '../../src/health/gather/gather.ts';
+import { fileOf, type Shape } from '../support/cluster-shape.ts';
+import { all, inside, kube, node, type Change } from '../support/doctor-evidence.ts';
+import { activeText, operatorWorld, type OperatorWorld } from '../support/example-world.ts';
 
-const PATCH = 'patches:\n  - machine: { kubelet: { extraArgs: { max-pods: many } } }\n';
-
-async function causeOn(world: OperatorWorld) {
-  await world.clock.advance(120_000);
-  const { evidence } = await world.status();
-  return diagnose(withFileSettings(evidence, world.cluster, world.bundle)).find(
-    ({ rule }) => rule === 'kubelet-bad-setting',
-  );
+interface Fault {
+  /** A patch, whose last line is the faulty one. */
+  readonly patch: string;
+  readonly on: string;
+  readonly symptom?: Change;
+  readonly needsReboot?: true;
 }
 
-test.each(['v1.13.9', 'v1.14.1'])(
-  'Talos %s: the same fault gets the line of the file, or the cure for a hand edit',
-  async (talos) => {
-    const sound = fileOf({ controlPlanes: 1, workers: 0 }).replace(/^talos: .*$/m, `talos: ${talos}`);
-    const world = await operatorWorld(sound);
-    await world.apply();
-    const faulty = await operatorWorld(sound + PATCH, { inside: world });
-    const config = faulty.rendered.get('cp-1')?.config ?? '';
-    await world.ask('cp-1', (session) => session.applyConfiguration({ config, mode: 'no-reboot' }));
+const MANIFEST_LINE = 'k8s.ExtraManifestController error downloading "https://a.test/b.yaml": bad response code: 401';
 
-    const [byFile, byHand] = [await causeOn(faulty), await causeOn(world)];
-    const cured = await (await operatorWorld(sound, { inside: world, prunes: true })).apply();
-
-    expect(byFile?.remedy).toContain(`max-pods\` (cluster.yaml:${sound.split('\n').length + 1})`);
-    expect(byHand?.remedy).toContain('removes it and nothing else');
-    expect(byHand?.commands).toEqual([{ role: 'cure', argv: ['ichor', 'apply', '--prune'] }]);
-    expect(cured.exit, cured.message).toBe(0);
+const FAULTS = {
+  'kubelet-bad-setting': { on: 'w-1', patch: 'machine:\n  kubelet:\n    extraArgs:\n      v: "2"\n      max-pods: many' },
+  'control-plane-bad-argument': {
+    on: 'cp-1',
+    patch: 'cluster:\n  apiServer:\n    extraArgs:\n      insecure-port: "0"',
   },
+  'etcd-bad-argument': { on: 'cp-1', patch: 'cluster:\n  etcd:\n    extraArgs:\n      no-such-flag: "1"', needsReboot: true },
+  'forwarding-off': {
+    on: 'w-1',
+    patch: 'machine:\n  sysctls:\n    net.ipv4.ip_forward: "0"',
+    symptom: node({ sysctls: { 'net.ipv4.ip_forward': 0 } }),
+  },
+  'pod-dns-mismatch': {
+    on: 'w-1',
+    patch: 'machine:\n  kubelet:\n    clusterDNS:\n      - 10.96.0.53',
+    symptom: all(
+      node({ podDns: { servers: ['10.96.0.53'], domain: '' } }),
+      kube({ services: [{ name: 'kube-system/kube-dns', clusterIps: ['10.96.0.10'], ready: ['10.244.0.2'], podNodes: [], ports: [{ port: '53/UDP' }] }] }),
+    ),
+  },
+  'manifest-fails': {
+    on: 'cp-1',
+    patch: 'cluster:\n  extraManifests:\n    - https://a.test/b.yaml',
+    symptom: inside('logs', { 'controller-runtime': [{ at: 0, text: MANIFEST_LINE }] }, 'cp-1'),
+  },
+  'dns-fails': {
+    on: 'cp-1',
+    patch: 'apiVersion: v1alpha1\nkind: ResolverConfig\nnameservers:\n  - address: 10.0.4.53',
+    symptom: node({ dnsError: 'i/o timeout', resolvers: { servers: ['10.0.4.53'], layer: 'configuration' } }, 'cp-1'),
+  },
+} as const satisfies Record<string, Fault>;
+
+type Name = keyof typeof FAULTS;
+
+const SMALL = { controlPlanes: 1, workers: 1 };
+const NEWEST = { ...SMALL, talos: 'v1.14.1' };
+const CLOSED = 'limits: { windows: [{ days: [sun], hours: "03:00-04:00", timezone: UTC }] }\n';
+
+const clusters = new Map<string, OperatorWorld>();
+
+/** A test that passes leaves its cluster sound, so the next one can use it. */
+async function withCluster(shape: Shape, task: (world: OperatorWorld, sound: string) => Promise<void>): Promise<void> {
+  const sound = fileOf(shape);
+  const world = clusters.get(sound) ?? (await operatorWorld(sound));
+  if (!clusters.delete(sound)) await world.apply();
+  await task(world, sound);
+  const { plan } = await world.plan();
+  expect([plan.steps, plan.differences]).toEqual([[], []]);
+  await world.clock.advance(6 * 60_000);
+  expect(await askDoctor(world)).toEqual([]);
+  clusters.set(sound, world);
+}
+
+function askDoctor(world: OperatorWorld, ...names: readonly Name[]): Promise<readonly Cause[]> {
+  return world.using(async (opened) => {
+    const [{ signal }, { sessions }] = [new AbortController(), opened];
+    const { evidence: basics } = await opened.status(signal);
+    const evidence = await gatherEvidence(basics, { sessions, clock: world.clock, findings: [], onSecrets() {} }, signal);
+    for (const name of names) (FAULTS[name] as Fault).symptom?.(evidence);
+    return diagnose(await withOrigins(evidence, { ...world, sessions }, signal));
+  });
+}
+
+const withPatches = (sound: string, ...patches: readonly string[]): string =>
+  `${sound}patches:\n${patches.map((patch) => `  - ${patch.replaceAll('\n', '\n    ')}\n`).join('')}`;
+
+async function send(world: OperatorWorld, text: string, to: string, mode: 'no-reboot' | 'staged'): Promise<void> {
+  const config = (await operatorWorld(text, { inside: world })).rendered.get(to)?.config ?? '';
+  await world.ask(to, (session) => session.applyConfiguration({ config, mode }));
+}
+
+async function makeByHand(world: OperatorWorld, sound: string, ...names: readonly Name[]): Promise<void> {
+  for (const on of new Set(names.map((name) => FAULTS[name].on))) {
+    const own = names.map((name): Fault => FAULTS[name]).filter((fault) => fault.on === on);
+    const needsReboot = own.some((fault) => fault.needsReboot);
+    await send(world, withPatches(sound, ...own.map(({ patch }) => patch)), on, needsReboot ? 'staged' : 'no-reboot');
+    if (needsReboot) world.simulation.fault(on, { kind: 'restart' });
+  }
+  await world.clock.advance(6 * 60_000);
+}
+
+/** Runs the `ichor apply` of the printed text, and returns it. */
+async function follow(world: OperatorWorld, file: string, cause: Cause | undefined): Promise<string> {
+  const [, line = ''] = /`(ichor apply[^`]*)`/.exec(cause?.remedy ?? '') ?? [];
+  const options = { prune: { type: 'boolean' }, node: { type: 'string' }, confirm: { type: 'string' } } as const;
+  const { values } = parseArgs({ args: line.split(' ').slice(2), options });
+  const flags = { prunes: values.prune === true, confirmed: values.confirm?.split(',') ?? [] };
+  const request = { command: 'ichor apply', ...(values.node && { nodes: new Set(values.node.split(',')) }) };
+  const { using } = await operatorWorld(file, { inside: world, ...flags });
+  const { exit, message } = await using((opened) => opened.apply(request, new AbortController().signal));
+  expect(exit, `${cause?.remedy}: ${message}`).toBe(0);
+  return line;
+}
+
+const ROWS: readonly (readonly [Name, string])[] = [
+  ['kubelet-bad-setting', ''],
+  ['control-plane-bad-argument', ''],
+  ['etcd-bad-argument', ' --confirm reboot:cp-1'],
+  ['forwarding-off', ''],
+  ['pod-dns-mismatch', ''],
+  ['manifest-fails', ' --confirm sync:manifests'],
+  ['dns-fails', ' --confirm interrupt:cp-1'],
+];
+
+const onBoth = [SMALL, NEWEST].flatMap((shape: Shape) =>
+  ROWS.map(([name, consent]) => ({ shape, talos: shape.talos ?? 'v1.13.9', name, consent })),
 );
+
+test.each(onBoth)('Talos $talos: the printed command undoes $name by hand', ({ shape, name, consent }) =>
+  withCluster(shape, async (world, sound) => {
+    await makeByHand(world, sound, name);
+
+    const [cause] = await askDoctor(world, name);
+
+    expect(cause).toMatchObject({ rule: name, remedy: expect.stringMatching(/^The cluster file does not have/) });
+    expect(await follow(world, sound, cause)).toBe(`ichor apply --prune${consent}`);
+  }),
+);
+
+test.each(onBoth)('Talos $talos: the line and the printed command cure $name by the file', ({ shape, name, consent }) =>
+  withCluster(shape, async (world, sound) => {
+    const text = withPatches(sound, FAULTS[name].patch);
+    const faulty = await operatorWorld(text, { inside: world, confirmed: consent.split(' ').slice(2) });
+    await faulty.apply();
+    await world.clock.advance(6 * 60_000);
+
+    const cause = (await askDoctor(faulty, name)).find(({ rule }) => rule === name);
+
+    expect(cause?.remedy).toMatch(new RegExp(`^The cluster file sets \\S+ \\(cluster.yaml:${text.split('\n').length - 1}\\)\\. `));
+    await follow(world, sound, cause);
+  }),
+);
+
+test.each<[Shape, Name, Name]>([
+  [SMALL, 'control-plane-bad-argument', 'pod-dns-mismatch'],
+  [SMALL, 'etcd-bad-argument', 'kubelet-bad-setting'],
+  [NEWEST, 'manifest-fails', 'kubelet-bad-setting'],
+  [{ controlPlanes: 3, workers: 1 }, 'etcd-bad-argument', 'dns-fails'],
+])('%j: the first printed command undoes both %s and %s', (shape, ...names) =>
+  withCluster(shape, async (world, sound) => {
+    await makeByHand(world, sound, ...names);
+
+    const [cause] = await askDoctor(world, ...names.filter((name) => name !== 'pod-dns-mismatch'));
+
+    await follow(world, sound, cause);
+  }),
+);
+
+test('a hand edit of a key that the file sets needs no --prune, unless a staged config is in the way', () =>
+  withCluster(SMALL, async (world, sound) => {
+    const withPods = (count: string) => withPatches(sound, `machine: { kubelet: { extraArgs: { max-pods: "${count}" } } }`);
+    const own = await operatorWorld(withPods('120'), { inside: world });
+    await own.apply();
+    const breakIt = () => send(world, withPods('many'), 'w-1', 'no-reboot').then(() => world.clock.advance(120_000));
+
+    await breakIt();
+    expect(await follow(world, withPods('120'), (await askDoctor(own))[0])).toBe('ichor apply');
+
+    await breakIt();
+    await send(world, withPods('130'), 'w-1', 'staged');
+    const [cause, staged] = await askDoctor(own);
+    expect(staged).toMatchObject({ rule: 'config-staged', evidence: [expect.stringContaining('max-pods to 130')] });
+    expect(cause?.remedy).toContain('also removes a staged config from w-1');
+    expect(await follow(world, withPods('120'), cause)).toBe('ichor apply --prune');
+    await world.apply();
+  }));
+
+test("the printed command spares another node's hand edit, and does not wait for a window", () =>
+  withCluster(SMALL, async (world, sound) => {
+    await send(world, withPatches(sound, 'machine: { sysctls: { vm.swappiness: "7" } }'), 'cp-1', 'no-reboot');
+    await makeByHand(world, sound, 'kubelet-bad-setting');
+
+    const [cause] = await askDoctor(await operatorWorld(sound + CLOSED, { inside: world }));
+
+    expect(await follow(world, sound + CLOSED, cause)).toBe('ichor apply --prune --node w-1 --confirm skip:window');
+    expect(await activeText(world, 'cp-1')).toContain('vm.swappiness');
+    await send(world, sound, 'cp-1', 'no-reboot');
+  }));
+
+test("the printed commands undo an edit of one of Talos' objects", () =>
+  withCluster(SMALL, async (world, sound) => {
+    const place = { apiVersion: 'v1', plural: 'configmaps', namespace: 'kube-system', name: 'coredns' };
+    const read = () => world.withKubernetes(({ objects }) => objects.get(place));
+    const before = await read();
+    const edited = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'coredns' }, data: { Corefile: '.:53 { kubernetes a.test }' } };
+    await world.withKubernetes(({ objects }) => objects.apply(place, edited, { manager: 'kubectl', force: true }));
+
+    const [cause] = await askDoctor(world);
+
+    expect(cause?.remedy).toMatch(/^ConfigMap kube-system\/coredns was edited by kubectl\. .* -n kube-system delete configmap\/coredns`, then/);
+    await world.withKubernetes(({ objects }) => objects.remove(place, before?.metadata.uid ?? ''));
+    await follow(world, sound, cause);
+    expect((await read())?.['data']).toEqual(before?.['data']);
+  }));

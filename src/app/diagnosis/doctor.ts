@@ -7,7 +7,7 @@ import { decodePem } from '../../secrets/bundle.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
 import type { Host } from '../environment/host.ts';
 import { withLifecycle, type ClusterTarget } from '../runs/operate.ts';
-import { withFileSettings } from './file-settings.ts';
+import { withOrigins } from './origins.ts';
 import { openBundle } from '../credentials/secrets.ts';
 import { readAndCheckTalosconfig } from '../credentials/talosconfig-check.ts';
 
@@ -42,6 +42,6 @@ export async function examine(
   return withLifecycle(host, session, async (lifecycle) => {
     const { evidence } = await lifecycle.status(host.signal, { isPatient: true });
     const gathered = await gatherEvidence(evidence, { ...options, sessions: lifecycle.sessions }, host.signal);
-    return withFileSettings(gathered, cluster, bundle);
+    return withOrigins(gathered, { cluster, bundle, sessions: lifecycle.sessions }, host.signal);
   });
 }

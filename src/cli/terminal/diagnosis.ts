@@ -45,8 +45,9 @@ function renderFault({ nodes, message }: Fault): string {
   return visibleText(nodes.length === 0 ? message : `${truncateNames(nodes).join(', ')}: ${message}`);
 }
 
-export function renderRule({ id, title, why, remedy }: Rule, colours: Colours): string {
-  return [`${colours.bold(title)} ${colours.dim(`[${id}]`)}`, `  ${why}`, `  Fix: ${remedyText(remedy)}`].join('\n');
+export function renderRule({ id, title, why, remedy, settings = [] }: Rule, colours: Colours): string {
+  const origin = settings.length === 0 ? [] : '  `ichor doctor` tells whether the setting is from the file or a hand edit.';
+  return [`${colours.bold(title)} ${colours.dim(`[${id}]`)}`, `  ${why}`, `  Fix: ${remedyText(remedy)}`, origin].flat().join('\n');
 }
 
 export function renderSymptom({ id, title, causes }: NetbootSymptom): string {

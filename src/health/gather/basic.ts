@@ -26,7 +26,7 @@ export interface Upkeep {
   readonly certificates: readonly Expiry[];
 }
 
-export interface ObservedState extends Pick<Evidence, 'conditions' | 'findings' | 'run' | 'kubernetesUpgrade'> {
+export interface ObservedState extends Pick<Evidence, 'conditions' | 'findings' | 'run' | 'kubernetesUpgrade' | 'closedWindows'> {
   readonly observation: Observation;
   readonly upkeep?: Upkeep | undefined;
 }
@@ -86,6 +86,7 @@ export async function gatherBasics(
     ...observed,
     missingObjects: observation.missingObjects && valueOf(observation.missingObjects),
     ...runningSoftware(observation),
+    changedObjects: changedAddonObjects(observation),
     ...unfinishedWork(observation),
     backups: backupsOf(cluster, upkeep?.backups),
     certificates: upkeep?.certificates ?? [],
@@ -155,6 +156,19 @@ function describeUnreportedFacts({ reached, facts }: NodeObservation): readonly 
 
 function runningSoftware({ platform, versionOwners }: Observation): Pick<Evidence, 'networkAgents' | 'versionOwners'> {
   return { networkAgents: platform && valueOf(platform)?.networkAgents, ...optional('versionOwners', versionOwners) };
+}
+
+function changedAddonObjects({ platform }: Observation): Evidence['changedObjects'] {
+  const addons = (platform && valueOf(platform))?.addons ?? [];
+  const changed = addons.flatMap(({ name, title, digest, missing, editedObjects = [] }) => {
+    const addon = { name, product: title.replace(/ .*/, '').toLowerCase() };
+    return [
+      // An install that has not finished lacks objects too.
+      ...(digest === undefined ? [] : missing).map((object) => ({ object, addon })),
+      ...editedObjects.map((object) => ({ object, addon, editedBy: 'somebody' })),
+    ];
+  });
+  return changed.length === 0 ? undefined : changed;
 }
 
 function unfinishedWork(observation: Observation): Pick<Evidence, 'leftovers' | 'nodesOnFlannel'> {

@@ -155,6 +155,7 @@ import { inventoryConflict } from './machines/inventory-conflict.ts';
 import { vmMissing } from './machines/vm-missing.ts';
 import { powerUnknown } from './machines/power-unknown.ts';
 import { factsUnreported } from './machines/facts-unreported.ts';
+import { configStaged } from './config/config-staged.ts';
 import { configInTryMode } from './config/config-in-try-mode.ts';
 import { endpointDown } from './network/endpoint-down.ts';
 import { gitopsNotInSync } from './kubernetes/gitops-not-in-sync.ts';
@@ -327,6 +328,7 @@ export const RULES: readonly Rule[] = [
   powerUnknown,
   factsUnreported,
   configInTryMode,
+  configStaged,
   endpointDown,
   gitopsNotInSync,
   checkWaits,

@@ -365,6 +365,12 @@ const CASES: Readonly<Record<string, readonly Change[]>> = {
     { reading: { state: 'on' } },
   ),
   'facts-unreported': both((unreported) => node({ unreported }), ['etcd (no answer)'], []),
+  'config-staged': both(
+    (isStagedByIchor) =>
+      facts({ config: { differences: [], isStagedByIchor, unwantedStored: [{ document: 'v1alpha1', path: 'debug', to: 'true' }] } }),
+    false,
+    true,
+  ),
   'config-in-try-mode': both((isTried) => facts({ configTrial: { isTried } }), true, false),
   'endpoint-down': both(
     (message) => condition('endpoint', 'waiting', message),

@@ -44,7 +44,7 @@ export const ADVICE = {
   'kubelet-bad-setting': { choose: PRUNE },
   'serving-certificate-pending': { choose: PRUNE },
   'control-plane-bad-argument': { choose: PRUNE },
-  'etcd-bad-argument': { choose: PRUNE, confirm: 'reboot:cp-1' },
+  'etcd-bad-argument': { choose: PRUNE },
   'etcd-full': { byHand: /Raise `quota-backend-bytes`/, choose: APPLY },
   'pod-security': { choose: /^kubectl label/ },
   'api-service-down': { choose: /^kubectl delete/ },
@@ -68,8 +68,9 @@ export function advisedCommands(
   const chosen = commands.filter(({ role, argv }) => role === 'cure' || choose?.test(argv.join(' ')));
   if (byHand !== undefined) expect(remedy).toMatch(byHand);
   if (byHand === undefined || choose !== undefined) expect(chosen, remedy).not.toEqual([]);
-  for (const { argv } of chosen) expect(remedy).toContain(`\`${argv.map(shellWord).join(' ')}\``);
-  return chosen.map(({ argv }) => argv.map((word) => values[word] ?? word));
+  const lines = chosen.map(({ argv, confirm }) => (confirm ? [...argv, '--confirm', confirm.join(',')] : argv));
+  for (const words of lines) expect(remedy).toContain(`\`${words.map(shellWord).join(' ')}\``);
+  return lines.map((words) => words.map((word) => values[word] ?? word));
 }
 
 /** `work` is done only if the advice asks for manual work. Every command must succeed, or name its `followUp`. */

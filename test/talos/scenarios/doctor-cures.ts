@@ -46,7 +46,6 @@ export const doctorCures: Scenario = {
       'w-1',
       hasDocuments ? { apiVersion: 'v1alpha1', kind: 'KubeletConfig', ...kubelet } : { machine: { kubelet } },
     );
-    await lab.eventually(async () => expect((await askDoctor(lab))[0]?.remedy).toContain('certificate approve csr-'));
     await expectCure(lab, 'serving-certificate-pending');
 
     await createRejectedWorkload(lab);

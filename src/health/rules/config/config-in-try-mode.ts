@@ -8,6 +8,7 @@ export const configInTryMode: Rule = {
   reads: ['observation'],
   title: 'The node runs a config in try mode',
   why: 'Talos reverts the config when its timeout expires.',
+  settings: [],
   remedy: [conditional('ichor apply'), ' checks the node and keeps the config.'],
   severity: 'warning',
   normalDuring: ['run'],

@@ -1,6 +1,7 @@
 import type { Rule } from '../../rule.ts';
 import { inCrashes } from '../../search.ts';
 import { conditional } from '../../remedy.ts';
+import { ETCD_ARGS } from '../settings.ts';
 
 export const etcdBadArgument: Rule = {
   id: 'etcd-bad-argument',
@@ -9,12 +10,10 @@ export const etcdBadArgument: Rule = {
   restates: ['no-diagnostics'],
   title: 'etcd rejects an argument',
   why: 'An entry of `cluster.etcd.extraArgs` is misspelt, has a wrong value, or does not exist in this version of etcd.',
-  setting: /^(cluster\.etcd|Etcd\w*Config)\.extraArgs\./,
+  settings: ETCD_ARGS,
   remedy: [
     'Correct or remove the argument in the cluster file, and run ',
     conditional('ichor apply'),
-    '. If it was set on the node by hand, run ',
-    conditional('ichor apply --prune'),
     '.',
   ],
   texts: { etcd: ['flag provided but not defined', 'invalid value … for flag', 'failed to verify flags'] },

@@ -10,6 +10,7 @@ export const etcdCorrupt: Rule = {
   restates: ['no-diagnostics'],
   title: "An etcd member's data is inconsistent with the other members",
   why: 'etcd has raised the alarm CORRUPT, and rejects writes. A failing disk or memory is the usual cause.',
+  settings: [],
   remedy: [
     inspect('ichor etcd alarms'),
     ' names the member. Run ',

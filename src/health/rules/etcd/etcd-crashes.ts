@@ -1,6 +1,7 @@
 import type { Rule } from '../../rule.ts';
 import { crashesOf, onNodes } from '../../search.ts';
 import { inspect } from '../../remedy.ts';
+import { ETCD_ARGS } from '../settings.ts';
 
 export const etcdCrashes: Rule = {
   id: 'etcd-crashes',
@@ -10,6 +11,7 @@ export const etcdCrashes: Rule = {
   restates: ['no-diagnostics'],
   title: 'etcd keeps crashing',
   why: 'The last line of its log usually names the reason.',
+  settings: ETCD_ARGS,
   remedy: [inspect('ichor logs NODE etcd'), ' shows its log.'],
   find: onNodes((node) => ({ evidence: crashesOf(node, /^etcd$/) })),
 };

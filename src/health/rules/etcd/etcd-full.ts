@@ -4,6 +4,7 @@ import { onCluster, controlPlaneEvidence } from '../../search.ts';
 import { hasRoom } from '../../../observe/facts/etcd-room.ts';
 import type { NodeEvidence } from '../../evidence.ts';
 import { conditional, cure, type Remedy } from '../../remedy.ts';
+import { ETCD_QUOTA } from '../settings.ts';
 
 export const RAISE_QUOTA: Remedy = [
   'The data itself fills the quota. Raise `quota-backend-bytes` in `cluster.etcd.extraArgs`, and run ',
@@ -18,12 +19,13 @@ export const etcdFull: Rule = {
   restates: ['no-diagnostics'],
   title: 'etcd is over its quota, and the cluster rejects writes',
   why: 'etcd has raised the alarm NOSPACE. Its file grows with every change, and shrinks only by defragmentation.',
+  settings: [],
   remedy: ['Run ', cure('ichor etcd alarms --clear'), ', which defragments the members and disarms the alarm.'],
   texts: { etcd: ['database space exceeded', 'NOSPACE'] },
   find: onCluster(
     (evidence) =>
       hasAlarm(evidence, 'NOSPACE') && {
-        ...(evidence.nodes.some(isFilledByData) && { remedy: RAISE_QUOTA }),
+        ...(evidence.nodes.some(isFilledByData) && { remedy: RAISE_QUOTA, settings: ETCD_QUOTA }),
         evidence: [
           'etcd lists the alarm NOSPACE',
           ...controlPlaneEvidence(evidence).flatMap((node) =>

@@ -10,6 +10,7 @@ export const etcdLearnerStuck: Rule = {
   reads: ['observation'],
   title: 'The etcd member is stuck as a learner',
   why: 'The learner is not catching up with the leader, so Talos cannot promote it. Up to three minutes is normal.',
+  settings: [],
   remedy: [
     "Check the node's disk, and port 2380 between the control planes. To start again: ",
     conditional('ichor reset NODE'),

@@ -9,6 +9,7 @@ export const etcdNotBootstrapped: Rule = {
   reads: ['observation'],
   title: 'etcd was not bootstrapped',
   why: 'The control planes are configured and are waiting for a bootstrap, since Talos never starts a new etcd cluster by itself. A cluster whose only member was wiped looks the same.',
+  settings: [],
   remedy: [
     'For a new cluster, run ',
     conditional('ichor apply'),

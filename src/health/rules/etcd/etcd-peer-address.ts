@@ -1,6 +1,7 @@
 import type { Rule } from '../../rule.ts';
 import { isUp, logOf, namesOf, nodeAt, onNodes, controlPlaneEvidence } from '../../search.ts';
 import { conditional } from '../../remedy.ts';
+import { ETCD_SUBNETS } from '../settings.ts';
 
 export const etcdPeerAddress: Rule = {
   id: 'etcd-peer-address',
@@ -8,6 +9,7 @@ export const etcdPeerAddress: Rule = {
   reads: ['connections', 'logs', 'node-state'],
   title: 'An etcd member does not have its advertised peer address',
   why: 'The member advertised an address on a network that is gone, such as a tailnet or an old DHCP lease.',
+  settings: ETCD_SUBNETS,
   remedy: [
     'Bring that network back, or set `network.subnet` to the network that the control planes share, and run ',
     conditional('ichor apply'),

@@ -9,6 +9,7 @@ export const etcdUnlistedMember: Rule = {
   reads: ['observation'],
   title: 'etcd has a member that is not in the cluster file',
   why: 'A machine was removed without leaving etcd. Its member still counts towards quorum.',
+  settings: [],
   remedy: ['Remove the member with ', conditional('ichor remove NAME'), ', or add its node to the cluster file.'],
   find: inFindings('etcd-member-unnamed'),
 };

@@ -8,6 +8,7 @@ export const amdFirmware: Rule = {
   reads: ['logs'],
   title: 'The AMD GPU lacks its firmware',
   why: 'The image has no `amdgpu` extension, or this Talos is too old for the chip.',
+  settings: [],
   remedy: ['Add the GPU under `hardware` in the file, and run ', conditional('ichor apply'), '.'],
   texts: { other: ['Direct firmware load for amdgpu/… failed'] },
   find: inKernelLog,

@@ -10,6 +10,7 @@ export const containerdFails: Rule = {
   restates: ['no-diagnostics'],
   title: 'containerd does not start',
   why: 'A fragment that was added to its config is invalid, or names a snapshotter that is not available.',
+  settings: ['machine.files', 'CRICustomizationConfig', 'machine.baseRuntimeSpecOverrides', 'CRIBaseRuntimeSpecConfig'],
   remedy: [
     'Remove the containerd config fragment from the patches, and run ',
     conditional('ichor apply'),

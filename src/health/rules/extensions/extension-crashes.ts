@@ -10,6 +10,7 @@ export const extensionCrashes: Rule = {
   restates: ['no-diagnostics'],
   title: 'An extension service keeps crashing',
   why: 'The last line of its log usually names the reason.',
+  settings: ['ExtensionServiceConfig'],
   remedy: [
     inspect('ichor services NODE'),
     ' names the service, and ',

@@ -9,6 +9,7 @@ export const extensionWaits: Rule = {
   reads: ['observation'],
   title: 'An extension service is waiting to start',
   why: 'The service needs its ExtensionServiceConfig, or a device that the machine does not have. The node does not finish its boot until then.',
+  settings: ['ExtensionServiceConfig'],
   remedy: [
     'Add the missing feature or config to the cluster file, or remove the extension. Then run ',
     conditional('ichor apply'),

@@ -9,6 +9,7 @@ export const iscsiMissing: Rule = {
   reads: ['pods'],
   title: 'A storage driver needs iSCSI tools that the node lacks',
   why: 'On Talos, the iSCSI tools require the extensions iscsi-tools and util-linux-tools.',
+  settings: [],
   remedy: [
     'Add the storage feature, or both extensions, to every node that uses its volumes. Then run ',
     conditional('ichor apply'),

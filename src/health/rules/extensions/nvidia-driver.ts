@@ -1,6 +1,7 @@
 import type { Rule } from '../../rule.ts';
 import { combineFinders, inKernelLog, onNodes, serviceOf } from '../../search.ts';
 import { conditional } from '../../remedy.ts';
+import { KERNEL_MODULES } from '../settings.ts';
 
 export const nvidiaDriver: Rule = {
   id: 'nvidia-driver',
@@ -8,6 +9,7 @@ export const nvidiaDriver: Rule = {
   reads: ['logs'],
   title: 'The NVIDIA driver does not start',
   why: 'Its modules are not loaded, driver and toolkit are of different branches, or the card is too old for the open modules.',
+  settings: KERNEL_MODULES,
   remedy: [
     'Use one NVIDIA entry under `hardware`, which sets modules and both extensions, and run ',
     conditional('ichor apply'),

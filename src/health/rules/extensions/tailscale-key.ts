@@ -8,6 +8,7 @@ export const tailscaleKey: Rule = {
   reads: ['logs'],
   title: "Tailscale rejects the node's auth key",
   why: 'The key has expired, was single-use, or is an API key.',
+  settings: ['ExtensionServiceConfig/tailscale'],
   remedy: [
     'Store a new reusable key in the secret that `features.tailscale.authKey` refers to, and run ',
     conditional('ichor apply'),

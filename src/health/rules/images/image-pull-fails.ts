@@ -1,5 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { lastQuotedLines, onAnyNode, failedPulls } from '../../search.ts';
+import { MIRRORS, IMAGES, WORKLOAD_OBJECTS } from '../settings.ts';
 
 export const imagePullFails: Rule = {
   id: 'image-pull-fails',
@@ -9,6 +10,8 @@ export const imagePullFails: Rule = {
   restates: ['no-diagnostics'],
   title: 'An image cannot be pulled',
   why: 'The node itself must reach the registry or its mirror, and the image must exist there.',
+  settings: [...MIRRORS, ...IMAGES],
+  objects: { kinds: WORKLOAD_OBJECTS },
   remedy: "Check the image's name, `network.nameservers`, `network.gateway` and the mirrors.",
   texts: { talos: ['failed to pull image'] },
   find: onAnyNode((node, evidence) => ({ evidence: lastQuotedLines(failedPulls(node, evidence)) })),

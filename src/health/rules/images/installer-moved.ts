@@ -9,6 +9,7 @@ export const installerMoved: Rule = {
   restates: ['no-diagnostics'],
   title: 'ghcr.io has no installer for Talos 1.14',
   why: 'From 1.14 on, installers come only from the Image Factory.',
+  settings: [],
   remedy: ['Remove `image.installer` from the file, and run ', conditional('ichor apply'), '.'],
   texts: { other: ['ghcr.io/siderolabs/installer:v1.14…not found'] },
   find: inPulls,

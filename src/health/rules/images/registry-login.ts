@@ -1,5 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { inPulls } from '../../search.ts';
+import { ifQuoted, MIRRORS, IMAGES } from '../settings.ts';
 
 export const registryLogin: Rule = {
   id: 'registry-login',
@@ -8,6 +9,7 @@ export const registryLogin: Rule = {
   restates: ['no-diagnostics'],
   title: 'The registry refuses the pull',
   why: "The image is private or does not exist. Credentials for a mirror go under the mirror's host name.",
+  settings: ['machine.registries.config', 'RegistryAuthConfig', ...ifQuoted(...MIRRORS), ...IMAGES],
   remedy: 'Add a RegistryAuthConfig patch for that host, or an image pull secret.',
   texts: {
     containerd: ['pull access denied', 'failed to authorize'],

@@ -8,6 +8,7 @@ export const registryRateLimit: Rule = {
   restates: ['no-diagnostics'],
   title: 'The registry limits the number of pulls',
   why: 'All nodes behind one address share the limit for anonymous pulls.',
+  settings: ['machine.registries.config', 'RegistryAuthConfig'],
   remedy: 'Log in with a RegistryAuthConfig patch, or use a mirror.',
   texts: { other: ['429 Too Many Requests', 'toomanyrequests'] },
   find: inPulls,

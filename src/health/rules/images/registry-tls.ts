@@ -1,5 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { inPulls } from '../../search.ts';
+import { MIRRORS } from '../settings.ts';
 
 export const registryTls: Rule = {
   id: 'registry-tls',
@@ -9,6 +10,7 @@ export const registryTls: Rule = {
   restates: ['no-diagnostics'],
   title: 'The node does not trust the registry, or uses HTTPS for an HTTP registry',
   why: "The mirror's scheme is wrong, or its CA is not in the config.",
+  settings: [...MIRRORS, 'machine.registries.config', 'RegistryTLSConfig', 'TrustedRootsConfig'],
   remedy:
     'Use `http://` for a plain HTTP mirror, without TLS settings. Otherwise add its CA with a RegistryTLSConfig patch.',
   texts: {

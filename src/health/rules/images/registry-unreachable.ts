@@ -1,6 +1,7 @@
 import type { Rule } from '../../rule.ts';
 import { lastQuotedLines, onAnyNode, failedPulls } from '../../search.ts';
 import { conditional } from '../../remedy.ts';
+import { ifQuoted, MIRRORS, HOST_ENTRIES, IMAGES, WORKLOAD_OBJECTS } from '../settings.ts';
 
 export const registryUnreachable: Rule = {
   id: 'registry-unreachable',
@@ -10,6 +11,8 @@ export const registryUnreachable: Rule = {
   restates: ['no-diagnostics'],
   title: 'The registry or its mirror does not answer',
   why: 'The registry is down, a firewall blocks this node, or the configured address or port is wrong. With `skipFallback` the node does not try the original registry.',
+  settings: [...MIRRORS, ...ifQuoted(...HOST_ENTRIES), ...IMAGES],
+  objects: { kinds: WORKLOAD_OBJECTS },
   remedy: [
     'Bring the registry back, open the firewall, or correct the mirror in the file and run ',
     conditional('ichor apply'),
@@ -18,9 +21,11 @@ export const registryUnreachable: Rule = {
   texts: { other: ['failed to do request … dial tcp', 'failed to do request … i/o timeout'] },
   find: onAnyNode((node, evidence, matches) => {
     const failed = lastQuotedLines(failedPulls(node, evidence).filter(matches), 1);
+    const mirrors = node.config?.mirrors ?? [];
+    const tried = mirrors.filter((url) => failed.some((line) => line.includes(url.replace(/^\w+:\/\/([^/]*).*/, '$1'))));
     return (
       failed.length > 0 && {
-        evidence: [...failed, ...(node.config?.mirrors ?? []).map((url) => `mirror in the config: ${url}`)],
+        evidence: [...failed, ...(tried.length > 0 ? tried : mirrors).map((url) => `mirror in the config: ${url}`)],
       }
     );
   }),

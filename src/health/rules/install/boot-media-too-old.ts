@@ -8,6 +8,7 @@ export const bootMediaTooOld: Rule = {
   reads: ['observation'],
   title: "The boot image is too old for the node's config",
   why: 'The node in maintenance mode validates the config against its own Talos version, and rejects documents that it does not know.',
+  settings: [],
   remedy: [
     'Boot the node with the Talos version in the cluster file. ',
     inspect('ichor image urls'),

@@ -5,6 +5,7 @@ export const bootloaderNotFound: Rule = {
   component: 'install',
   title: 'The installer finds no bootloader, or several',
   why: "The disk has a second EFI partition, or the board's overlay is missing from the image.",
+  settings: [],
   remedy: 'Remove the stray partition, or set the board in the file.',
   texts: {
     other: ['failed to detect bootloader', 'failed to probe bootloader on upgrade', 'multiple EFI partitions found'],

@@ -9,6 +9,7 @@ export const installFails: Rule = {
   reads: ['observation'],
   title: 'The install has failed',
   why: "The installer's last line names the reason. Old LVM or RAID members keep a disk busy.",
+  settings: [],
   remedy: [
     'Fix the error that the installer reports, and run ',
     conditional('ichor apply'),

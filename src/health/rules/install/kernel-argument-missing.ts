@@ -11,6 +11,7 @@ export const kernelArgumentMissing: Rule = {
   normalDuring: ['run'],
   title: 'The kernel lacks an argument that the cluster file lists',
   why: 'Arguments change only with an upgrade, and belong in the schematic: systemd-boot and newer upgrades ignore `extraKernelArgs`.',
+  settings: [],
   remedy: ['Put the argument under `image.kernelArgs`, and run ', conditional('ichor apply'), '.'],
   find: onNodes(
     ({ facts: { kernelArgs }, wanted, isContainer }) =>

@@ -10,6 +10,7 @@ export const nextBootDiffers: Rule = {
   fails: 'status',
   title: 'The next boot starts another image',
   why: 'An upgrade has made its image the default. The node has not rebooted yet, or the old image was chosen in the boot menu, which holds for one boot. A power cut starts the new image, even if that does not boot.',
+  settings: [],
   remedy: ['Keep an image that boots in the cluster file, and run ', cure('ichor apply'), '.'],
   find: onNodes(({ facts: { bootEntries, stage } }) => {
     if (bootEntries === undefined || bootEntries.next === bootEntries.booted) return false;

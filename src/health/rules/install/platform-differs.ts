@@ -8,6 +8,7 @@ export const platformDiffers: Rule = {
   reads: ['observation'],
   title: 'The node runs an image for a different platform',
   why: 'A metal image ignores cloud-init, and the next upgrade would change the platform.',
+  settings: [],
   remedy: 'Set `platform` correctly in the cluster file, and boot the machine from the image for that platform.',
   find: onAnyNode(({ facts, wanted }) => ({
     evidence: (facts.kernelArgs?.commandLine ?? [])

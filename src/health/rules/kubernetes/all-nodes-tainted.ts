@@ -11,6 +11,7 @@ export const allNodesTainted: Rule = {
   normalDuring: ['boot', 'run'],
   title: 'No node accepts ordinary pods',
   why: 'Every Node has the control plane taint, so only pods that tolerate it can be scheduled.',
+  settings: ['cluster.allowSchedulingOnControlPlanes', 'KubeNodeConfig.taints'],
   remedy: [
     'Set `scheduling: true` in the file, or add a worker, and run ',
     conditional('ichor apply'),

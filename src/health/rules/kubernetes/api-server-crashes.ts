@@ -1,6 +1,7 @@
 import type { Rule } from '../../rule.ts';
 import { crashesOf, namesOf, onNodes, controlPlaneEvidence } from '../../search.ts';
 import { inspect } from '../../remedy.ts';
+import { API_SERVER } from '../settings.ts';
 
 export const apiServerCrashes: Rule = {
   id: 'api-server-crashes',
@@ -10,6 +11,7 @@ export const apiServerCrashes: Rule = {
   restates: ['no-diagnostics'],
   title: 'The API server keeps crashing',
   why: 'The API server needs etcd. If etcd is healthy, the last log line names the reason.',
+  settings: API_SERVER,
   remedy: [inspect('ichor logs NODE kube-apiserver'), ' shows its log, even while the Kubernetes API is down.'],
   find: onNodes((node, evidence) => ({
     involves: node.facts.etcd?.kind === 'silent' ? namesOf(controlPlaneEvidence(evidence)) : [],

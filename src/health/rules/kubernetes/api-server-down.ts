@@ -2,6 +2,7 @@ import type { Rule } from '../../rule.ts';
 import { combineFinders, namesOf, onCluster, onNodes, controlPlaneEvidence } from '../../search.ts';
 import { inspect } from '../../remedy.ts';
 import { quotesTimeout } from '../../../base/system.ts';
+import { API_SERVER } from '../settings.ts';
 
 export const apiServerDown: Rule = {
   id: 'api-server-down',
@@ -24,6 +25,7 @@ export const apiServerDown: Rule = {
   normalDuring: ['boot', 'run'],
   title: 'The API server does not answer',
   why: 'The API server needs up to two minutes to start. If it is running but unreachable, its `bind-address` or port is wrong, or a firewall blocks it.',
+  settings: API_SERVER,
   remedy: [
     inspect('ichor logs NODE kube-apiserver'),
     ' shows its log, and ',

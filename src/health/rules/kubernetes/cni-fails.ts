@@ -3,6 +3,7 @@ import { CNI_AGENT } from '../../facts.ts';
 import { combineFinders, inPods, onPods } from '../../search.ts';
 import { whyTroubled } from '../../object-facts.ts';
 import { inspect } from '../../remedy.ts';
+import { POD_OBJECTS } from '../settings.ts';
 
 export const cniFails: Rule = {
   id: 'cni-fails',
@@ -24,6 +25,7 @@ export const cniFails: Rule = {
   normalDuring: ['boot'],
   title: 'The pod network does not work on the node',
   why: "The CNI's agent there is not ready, so new pods get no network. Existing pods may keep working.",
+  objects: { kinds: POD_OBJECTS, of: 'cni' },
   remedy: ["Read the agent's log with ", inspect('kubectl logs'), '. If its version has just changed, roll it back.'],
   texts: { containerd: ['failed to setup network for sandbox'] },
   find: combineFinders(

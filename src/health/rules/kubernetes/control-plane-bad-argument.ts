@@ -1,6 +1,7 @@
 import type { Rule } from '../../rule.ts';
 import { inCrashes } from '../../search.ts';
 import { conditional } from '../../remedy.ts';
+import { API_SERVER, CONTROLLER_MANAGER, SCHEDULER, staticPodSettings } from '../settings.ts';
 
 export const controlPlaneBadArgument: Rule = {
   id: 'control-plane-bad-argument',
@@ -9,14 +10,11 @@ export const controlPlaneBadArgument: Rule = {
   restates: ['no-diagnostics'],
   title: 'A control plane component rejects an argument',
   why: 'An entry of its `extraArgs` is misspelt, has a wrong value, or does not exist in this version of Kubernetes.',
-  setting:
-    /^(cluster\.(apiServer|controllerManager|scheduler)|Kube(APIServer|ControllerManager|Scheduler)Config)\.extraArgs\./,
+  settings: [...API_SERVER, ...CONTROLLER_MANAGER, ...SCHEDULER],
   remedy: [
     'Correct or remove the argument in the cluster file, and run ',
     conditional('ichor apply'),
-    '. If it was set on the node by hand, run ',
-    conditional('ichor apply --prune'),
-    '. Both work while the Kubernetes API is down.',
+    '. That works while the Kubernetes API is down.',
   ],
   texts: {
     apiserver: [
@@ -27,5 +25,6 @@ export const controlPlaneBadArgument: Rule = {
       'enable-admission-plugins plugin … is unknown',
     ],
   },
-  find: inCrashes(/^kube-/),
+  find: (evidence, matches) =>
+    inCrashes(/^kube-/)(evidence, matches).map((one) => ({ ...one, settings: staticPodSettings(one.evidence) })),
 };

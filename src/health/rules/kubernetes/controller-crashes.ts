@@ -1,6 +1,7 @@
 import type { Rule } from '../../rule.ts';
 import { crashesOf, onNodes } from '../../search.ts';
 import { inspect } from '../../remedy.ts';
+import { CONTROLLER_MANAGER, SCHEDULER, staticPodSettings } from '../settings.ts';
 
 export const controllerCrashes: Rule = {
   id: 'controller-crashes',
@@ -10,11 +11,15 @@ export const controllerCrashes: Rule = {
   restates: ['no-diagnostics'],
   title: 'The scheduler or the controller manager keeps crashing',
   why: 'Both exit when they lose the API server. Once the API server is back, the kubelet may take five minutes to restart them.',
+  settings: [...CONTROLLER_MANAGER, ...SCHEDULER],
   remedy: [
     inspect('ichor logs NODE kube-scheduler'),
     ' and ',
     inspect('ichor logs NODE kube-controller-manager'),
     ' show their logs.',
   ],
-  find: onNodes((node) => ({ evidence: crashesOf(node, /^kube-(scheduler|controller-manager)/) })),
+  find: onNodes((node) => {
+    const evidence = crashesOf(node, /^kube-(scheduler|controller-manager)/);
+    return { evidence, settings: staticPodSettings(evidence) };
+  }),
 };

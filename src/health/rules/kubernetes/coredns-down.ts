@@ -25,6 +25,7 @@ export const corednsDown: Rule = {
   normalDuring: ['boot', 'run'],
   title: 'No CoreDNS pod is ready',
   why: 'Pods cannot resolve any name, not even those of services.',
+  objects: { kinds: ['Deployment'], of: 'coredns' },
   remedy: [inspect('kubectl -n kube-system describe deployment coredns'), ' shows why.'],
   find: onCluster(({ kubernetes, nodes }) => {
     const dns = kubernetes?.workloads.find(({ name }) => name === 'coredns');
@@ -38,6 +39,7 @@ export const corednsDown: Rule = {
         remedy: ['Run ', cure('kubectl -n kube-system scale deployment coredns --replicas=2'), '.'],
       }),
       ...(reasons.some((line) => /Corefile|plugin\/loop/.test(line)) && {
+        objects: { kinds: ['ConfigMap'], of: 'coredns' as const },
         remedy: ['Correct the Corefile with ', conditional('kubectl -n kube-system edit configmap coredns'), '.'],
       }),
     };

@@ -1,6 +1,7 @@
 import type { Rule } from '../../rule.ts';
 import { inCrashes } from '../../search.ts';
 import { conditional } from '../../remedy.ts';
+import { KUBELET_OPTIONS } from '../settings.ts';
 
 export const kubeletBadSetting: Rule = {
   id: 'kubelet-bad-setting',
@@ -9,12 +10,10 @@ export const kubeletBadSetting: Rule = {
   restates: ['no-diagnostics'],
   title: 'The kubelet rejects a setting',
   why: 'An entry of its `extraArgs` or `extraConfig` is misspelt, has a wrong value, or does not exist in this version of Kubernetes.',
-  setting: /^(machine\.kubelet|KubeletConfig)\.(extraArgs|extraConfig|config)\./,
+  settings: KUBELET_OPTIONS,
   remedy: [
     'Correct or remove the setting in the cluster file, and run ',
     conditional('ichor apply'),
-    '. If it was set on the node by hand, run ',
-    conditional('ichor apply --prune'),
     '.',
   ],
   texts: {

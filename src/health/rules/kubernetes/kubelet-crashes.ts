@@ -1,6 +1,7 @@
 import type { Rule } from '../../rule.ts';
 import { crashesOf, onNodes, serviceOf } from '../../search.ts';
 import { inspect } from '../../remedy.ts';
+import { KUBELET } from '../settings.ts';
 
 export const kubeletCrashes: Rule = {
   id: 'kubelet-crashes',
@@ -10,6 +11,7 @@ export const kubeletCrashes: Rule = {
   restates: ['no-diagnostics'],
   title: 'The kubelet keeps crashing',
   why: 'The last line of its log usually names the reason.',
+  settings: KUBELET,
   remedy: [inspect('ichor logs NODE kubelet'), ' shows its log.'],
   find: onNodes((node) => serviceOf(node, 'kubelet')?.state !== 'Failed' && { evidence: crashesOf(node, /^kubelet$/) }),
 };

@@ -9,6 +9,7 @@ export const labelRefused: Rule = {
   restates: ['no-diagnostics'],
   title: 'Kubernetes rejects a node label',
   why: 'A worker may not set labels such as node-role.kubernetes.io itself. Talos then applies none of its labels and annotations.',
+  settings: ['machine.nodeLabels', 'KubeNodeConfig.labels'],
   remedy: ['Remove the label from the cluster file, run ', conditional('ichor apply'), ', and set it with kubectl.'],
   texts: { apiserver: ['is not allowed to modify labels', 'is not allowed to set the following labels'] },
   find: onNodes(({ problems = [] }) => ({

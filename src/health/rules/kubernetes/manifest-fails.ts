@@ -1,6 +1,7 @@
 import type { Component, Rule } from '../../rule.ts';
 import { lastQuotedLines, logOf, onNodes } from '../../search.ts';
 import { conditional } from '../../remedy.ts';
+import { INLINE_MANIFESTS, EXTRA_MANIFESTS } from '../settings.ts';
 
 export const manifestFails: Rule = {
   id: 'manifest-fails',
@@ -9,8 +10,8 @@ export const manifestFails: Rule = {
   reads: ['logs'],
   title: 'Talos cannot fetch or apply one of its manifests',
   why: 'A URL in `extraManifests` is wrong or unreachable, or an inline manifest is invalid.',
-  setting: /^cluster\.(extra|inline)Manifests\b|^Kube(External|Inline)ManifestConfig\b/,
-  remedy: ['Correct the manifest in the file, and run ', conditional('ichor apply'), '.'],
+  settings: [...EXTRA_MANIFESTS, ...INLINE_MANIFESTS],
+  remedy: ['Correct or remove the manifest in the file, and run ', conditional('ichor apply'), '.'],
   texts: {
     talos: [
       'k8s.ExtraManifestController … error downloading',
@@ -25,6 +26,7 @@ export const manifestFails: Rule = {
     const failures = logOf({ ...node, logs: { own: lines } }, 'own').filter(matches);
     return {
       evidence: lastQuotedLines(failures, 1).map((line) => `controller-runtime: ${line}`),
+      ...(failures.at(-1)?.includes('error downloading') === true && { settings: EXTRA_MANIFESTS }),
       follows: possibleCauses(failures.at(-1) ?? ''),
     };
   }),

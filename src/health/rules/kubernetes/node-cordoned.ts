@@ -9,6 +9,7 @@ export const nodeCordoned: Rule = {
   restates: ['nodes-schedulable'],
   title: 'The Node is cordoned',
   why: 'No new pods are scheduled on it. Somebody cordoned it, or a drain was interrupted.',
+  settings: [],
   remedy: [
     conditional('ichor apply'),
     ' resumes an interrupted Ichor run. Otherwise run ',

@@ -9,6 +9,7 @@ export const nodeLeftOver: Rule = {
   reads: ['observation'],
   title: 'Kubernetes has a Node that is not in the cluster file',
   why: 'Talos never deletes Nodes. A Node stays behind when a machine is removed or its hostname changes.',
+  settings: [],
   remedy: ['Remove the Node with ', conditional('ichor remove NAME'), ', or add it to the cluster file.'],
   find: inFindings('node-unnamed'),
 };

@@ -1,6 +1,7 @@
 import type { Rule } from '../../rule.ts';
 import { lastQuotedLines, logOf, onNodes } from '../../search.ts';
 import { conditional, inspect } from '../../remedy.ts';
+import { kubeletArgs, kubeletConfig } from '../settings.ts';
 
 export const nodeNotRegistered: Rule = {
   id: 'node-not-registered',
@@ -26,6 +27,7 @@ export const nodeNotRegistered: Rule = {
   normalDuring: ['boot', 'run'],
   title: 'Kubernetes has no Node for this machine',
   why: 'The kubelet has not registered: it cannot reach the endpoint, its token is refused, or its Node was deleted.',
+  settings: ['machine.kubelet.skipNodeRegistration', 'KubeNodeConfig.skipNodeRegistration', ...kubeletArgs('register-node', 'node-labels'), ...kubeletConfig('registerNode')],
   remedy: [
     inspect('ichor logs NODE kubelet'),
     ' shows why. If the Node was deleted, ',

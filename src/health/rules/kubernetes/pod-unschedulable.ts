@@ -2,6 +2,9 @@ import type { Rule, Detection } from '../../rule.ts';
 import { namesOf, onPods } from '../../search.ts';
 import type { Evidence } from '../../evidence.ts';
 import { conditional, inspect } from '../../remedy.ts';
+import { taintSettings, WORKLOAD_OBJECTS } from '../settings.ts';
+
+const CONTROL_PLANE_TAINT = 'node-role.kubernetes.io/control-plane';
 
 export const podUnschedulable: Rule = {
   id: 'pod-unschedulable',
@@ -11,6 +14,8 @@ export const podUnschedulable: Rule = {
   normalDuring: ['run'],
   title: 'A pod cannot be scheduled on any node',
   why: 'The scheduler says why: taints, too little CPU or memory, or a volume on another node. Control planes run no workloads by default.',
+  settings: [],
+  objects: { kinds: WORKLOAD_OBJECTS },
   remedy: [
     'Add a worker, or set `scheduling: true` in the file, and run ',
     conditional('ichor apply'),
@@ -37,12 +42,20 @@ function withCause({ evidence }: Detection): Partial<Detection> {
 
 /** Adds the taints' names to the evidence, since the scheduler's message gives only a count. */
 function withTaints(seen: Detection, { nodes }: Evidence): Partial<Detection> {
-  const tainted = nodes.flatMap(({ name, isControlPlane, facts }) =>
-    isControlPlane ? [] : (facts.kubernetesNode?.taints ?? []).map((key) => `${name} has the taint ${key}`),
+  const tainted = nodes.flatMap(({ name, facts: { kubernetesNode } }) =>
+    (kubernetesNode?.taints ?? []).flatMap((key) =>
+      key === CONTROL_PLANE_TAINT ? [] : { name, node: kubernetesNode?.name ?? name, key },
+    ),
   );
-  if (tainted.length === 0 || !seen.evidence.some((line) => line.includes('untolerated taint'))) return {};
+  const [first] = tainted;
+  if (first === undefined || !seen.evidence.some((line) => line.includes('untolerated taint'))) return {};
   return {
-    evidence: [...seen.evidence, ...tainted],
-    remedy: 'Remove the taint, give the pod a toleration for it, or make room on another node.',
+    evidence: [...seen.evidence, ...tainted.map(({ name, key }) => `${name} has the taint ${key}`)],
+    settings: taintSettings(tainted.map(({ key }) => key)),
+    remedy: [
+      'Give the pod a toleration, or remove the taint. If it was set with kubectl, run ',
+      conditional('kubectl taint node', ...new Set(tainted.flatMap(({ node, key }) => (key === first.key ? node : []))), `${first.key}-`),
+      '.',
+    ],
   };
 }

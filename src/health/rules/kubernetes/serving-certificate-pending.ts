@@ -1,6 +1,7 @@
 import type { Rule } from '../../rule.ts';
 import { combineFinders, inDiagnostics, onNodes } from '../../search.ts';
 import { conditional, inspect, type Remedy } from '../../remedy.ts';
+import { kubeletArgs, kubeletConfig } from '../settings.ts';
 
 export const servingCertificatePending: Rule = {
   id: 'serving-certificate-pending',
@@ -9,6 +10,7 @@ export const servingCertificatePending: Rule = {
   restates: ['no-diagnostics', 'certificates'],
   title: "The kubelet's serving certificate has not been approved",
   why: 'With `rotate-server-certificates` the kubelet waits for an approver. Until then `kubectl logs`, `kubectl exec` and metrics fail.',
+  settings: [...kubeletArgs('rotate-server-certificates'), ...kubeletConfig('serverTLSBootstrap')],
   remedy: remedyFor('NAME'),
   texts: {
     apiserver: ['remote error: …tls: …internal error'],
@@ -33,8 +35,8 @@ function remedyFor(request: string): Remedy {
   return [
     'Approve the request with ',
     conditional('kubectl certificate approve', request),
-    ', and install kubelet-serving-cert-approver so that renewals work. Or keep `rotate-server-certificates` out of the cluster file, and run ',
-    conditional('ichor apply --prune'),
+    ', and install kubelet-serving-cert-approver so that renewals work. Or remove `rotate-server-certificates`, and run ',
+    conditional('ichor apply'),
     '.',
   ];
 }

@@ -2,6 +2,7 @@ import type { Rule } from '../../rule.ts';
 import { onPods } from '../../search.ts';
 import { whyTroubled } from '../../object-facts.ts';
 import { inspect } from '../../remedy.ts';
+import { POD_OBJECTS } from '../settings.ts';
 
 /** Matches pods in `*-system` namespaces, except the control plane's static pods, which have their own rules. */
 const SYSTEM_POD = /^[\w-]+-system\/(?!kube-(apiserver|controller-manager|scheduler)-)/;
@@ -29,6 +30,7 @@ export const systemPodCrashes: Rule = {
   reads: ['pods'],
   title: 'A system pod keeps crashing',
   why: 'The end of its log usually names the reason.',
+  objects: { kinds: POD_OBJECTS },
   remedy: [inspect('kubectl logs --previous'), ' shows the log of the crashed container.'],
   find: onPods((pod) =>
     SYSTEM_POD.test(pod.name) && /^(CrashLoopBackOff|Error)$/.test(pod.reason) ? [whyTroubled(pod)] : [],

@@ -9,6 +9,7 @@ export const twoProxies: Rule = {
   reads: ['system-workloads'],
   title: "kube-proxy runs beside Cilium's replacement for it",
   why: 'Both write forwarding rules for the same Services. Switching kube-proxy off in the config does not delete its DaemonSet.',
+  settings: [],
   remedy: [
     'Run ',
     cure('kubectl -n kube-system delete daemonset kube-proxy'),

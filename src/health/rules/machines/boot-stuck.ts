@@ -8,6 +8,7 @@ export const bootStuck: Rule = {
   reads: ['observation'],
   title: 'The boot stops before the kubelet starts',
   why: 'A task of the boot sequence has failed or hangs: often a file of `machine.files` that cannot be written.',
+  settings: ['machine.files', 'machine.disks'],
   remedy: [
     inspect('ichor logs NODE machined'),
     ' names the task. Remove its cause, and run ',

@@ -1,5 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { onNodes } from '../../search.ts';
+import { TIME } from '../settings.ts';
 
 export const clockWrong: Rule = {
   id: 'clock-wrong',
@@ -7,6 +8,7 @@ export const clockWrong: Rule = {
   reads: ['logs'],
   title: "The node's clock differs from this computer's",
   why: 'The machine with the wrong clock rejects certificates as expired or not yet valid.',
+  settings: TIME,
   remedy:
     "Check this computer's clock. Then let the node reach its `timeservers` on UDP port 123 (for NTS also TCP port 4460), and check its CMOS battery.",
   texts: { talos: ['current time … is before'] },

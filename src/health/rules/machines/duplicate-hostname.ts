@@ -8,6 +8,7 @@ export const duplicateHostname: Rule = {
   reads: ['observation'],
   title: 'Several machines have the same hostname',
   why: 'Their kubelets write to one Node, which then flips between them.',
+  settings: ['machine.network.hostname', 'HostnameConfig'],
   remedy: ['Remove the patch or DHCP option that sets the hostname, and run ', conditional('ichor apply'), '.'],
   find: onNodes((node, evidence) => ({
     involves: nodesWithSameValue(node, evidence, ({ facts }) => facts.identity?.hostname),

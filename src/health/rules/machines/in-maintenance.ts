@@ -9,6 +9,7 @@ export const inMaintenance: Rule = {
   restates: ['talos-api'],
   title: 'The node is in maintenance mode',
   why: 'It has no machine config: it is new, was reset, or booted from a medium that has none. Its logs show only on its console.',
+  settings: [],
   remedy: ['Run ', cure('ichor apply'), ' to send the machine config.'],
   texts: { talos: ['entering maintenance service'] },
   find: preferringRestore(

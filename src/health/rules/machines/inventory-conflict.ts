@@ -7,6 +7,7 @@ export const inventoryConflict: Rule = {
   reads: ['observation'],
   title: 'The machine does not match the cluster file',
   why: 'Its name, role or address belongs to another node, so Ichor changes nothing on it.',
+  settings: [],
   remedy: 'Correct the cluster file.',
   fails: 'status',
   find: onAnyNode(

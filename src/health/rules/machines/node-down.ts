@@ -18,6 +18,7 @@ export const nodeDown: Rule = {
   restates: ['talos-api'],
   title: 'The node does not answer',
   why: 'Nothing answers at its address: the machine is off, has no link, hangs before Talos starts, has booted its install medium again, or has another address.',
+  settings: [],
   remedy: [
     ...CHECKS,
     " To replace a dead machine, write the new one's identity into the file and run ",

@@ -10,6 +10,7 @@ export const otherCluster: Rule = {
   restates: ['talos-api'],
   title: 'The machine belongs to another cluster',
   why: 'Its certificate is not signed by the Talos CA of this bundle: the bundle was regenerated or rotated, the address is reused, or the disk comes from another cluster. A node in maintenance mode gives talosctl the same error.',
+  settings: [],
   remedy: [
     'Check that `secrets` names the current bundle. If the disk is from another cluster and may be wiped, choose "Reset Talos installation" in the machine\'s boot menu, and run ',
     conditional('ichor apply'),

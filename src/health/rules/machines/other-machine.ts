@@ -9,6 +9,7 @@ export const otherMachine: Rule = {
   restates: ['talos-api'],
   title: "Another machine has the node's address",
   why: 'Its MAC, UUID or serial number is not the one in the file: the address is used twice, or the file has a typo.',
+  settings: [],
   remedy: [
     inspect('ichor discover'),
     " shows which machine has which address. Free the address, or correct the node's identity in the file.",

@@ -1,6 +1,7 @@
 import type { Rule } from '../../rule.ts';
 import { onNodes } from '../../search.ts';
 import { conditional } from '../../remedy.ts';
+import { TIME } from '../settings.ts';
 
 export const timeNotSynced: Rule = {
   id: 'time-not-synced',
@@ -10,6 +11,7 @@ export const timeNotSynced: Rule = {
   restates: ['no-diagnostics'],
   title: "The node's time is not in sync",
   why: 'etcd and the kubelet wait for time sync. UDP port 123 is blocked, or the time server is wrong. From Talos 1.14 on, the default server is asked over NTS, which also needs TCP port 4460 and fails if a router intercepts NTP.',
+  settings: TIME,
   remedy: [
     'Set `network.timeservers` to servers that the node can reach by plain NTP, and run ',
     conditional('ichor apply'),

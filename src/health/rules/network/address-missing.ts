@@ -10,6 +10,7 @@ export const addressMissing: Rule = {
   fails: 'run',
   title: 'The node does not have the address that the cluster file specifies',
   why: 'Its config is for a link that is down or missing, or was never applied. Or the DHCP server has leased it another address than the reserved one.',
+  settings: [],
   remedy: [inspect('ichor plan'), ' shows the difference, and ', conditional('ichor apply'), ' changes the address.'],
   find: onNodes((node, { findings }) => {
     const { address } = node.wanted;

@@ -1,6 +1,7 @@
 import type { Rule } from '../../rule.ts';
 import { onNodes } from '../../search.ts';
 import { conditional } from '../../remedy.ts';
+import { linkSettings } from '../settings.ts';
 
 export const addressOnTwoLinks: Rule = {
   id: 'address-on-two-links',
@@ -8,6 +9,7 @@ export const addressOnTwoLinks: Rule = {
   reads: ['node-state'],
   title: 'One address is on several links',
   why: 'A link selector matches more than one network card, so replies leave by the wrong one.',
+  settings: [...linkSettings('addresses'), 'LinkAliasConfig'],
   remedy: ['Select the link by `mac` in the file, and run ', conditional('ichor apply'), '.'],
   find: onNodes(({ addresses = [] }) => ({
     evidence: addresses.flatMap(({ address, linkName }, index) => {

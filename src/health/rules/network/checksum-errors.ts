@@ -8,6 +8,7 @@ export const checksumErrors: Rule = {
   reads: ['connections'],
   title: 'TCP packets arrive with wrong checksums',
   why: 'With virtio and VXLAN, checksum offload leaves inner packets incomplete. TCP between pods on different nodes fails, while ping works and all Nodes are Ready.',
+  settings: ['EthernetConfig.features'],
   remedy: [
     "Switch `tx-checksum-ip-generic` off for the nodes' links with an EthernetConfig patch, and run ",
     conditional('ichor apply'),

@@ -9,6 +9,7 @@ export const dhcpBesideStatic: Rule = {
   reads: ['node-state'],
   title: 'A link has a static address and runs DHCP too',
   why: 'The kubelet and etcd may choose the leased address, which changes.',
+  settings: ['machine.network.interfaces.dhcp', 'DHCPv4Config'],
   remedy: ['Remove `dhcp: true` or the DHCPv4Config from the patches, and run ', conditional('ichor apply'), '.'],
   find: onNodes(({ config }) => ({
     evidence: (config?.links ?? []).flatMap(({ dhcp, addresses }) =>

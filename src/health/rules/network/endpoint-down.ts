@@ -2,6 +2,7 @@ import type { Rule, Detection } from '../../rule.ts';
 import { namesOf, nodeAt, onCluster, controlPlaneEvidence } from '../../search.ts';
 import type { ClientFailure } from '../../condition.ts';
 import { conditional } from '../../remedy.ts';
+import { FIREWALL } from '../settings.ts';
 
 const FAILURE_TEXTS: Partial<Record<ClientFailure, Pick<Detection, 'message' | 'remedy'>>> = {
   unresolved: {
@@ -26,6 +27,7 @@ export const endpointDown: Rule = {
   reads: ['observation'],
   title: 'The endpoint does not answer',
   why: 'An API server is ready, but clients and joining nodes cannot reach it at the address in `endpoint`.',
+  settings: FIREWALL,
   remedy:
     'Check which machine answers at that address: a load balancer must forward to the control planes, and no other machine may have the VIP.',
   follows: ['machine', 'link', 'etcd', 'control-plane', 'api', 'endpoint'],

@@ -9,6 +9,7 @@ export const endpointWithoutPort: Rule = {
   restates: ['endpoint'],
   title: 'The endpoint uses port 443, but the API server listens on 6443',
   why: 'A URL without a port means 443, and no load balancer forwards that port to 6443.',
+  settings: [],
   remedy: ['Add `:6443` to `endpoint` in the file, and run ', conditional('ichor apply'), '.'],
   texts: { other: ['dial tcp …:443: connect: connection refused'] },
   find: onCluster(

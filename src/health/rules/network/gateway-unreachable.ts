@@ -1,6 +1,7 @@
 import type { Rule } from '../../rule.ts';
 import { onNodes } from '../../search.ts';
 import { conditional } from '../../remedy.ts';
+import { linkSettings, ifQuoted } from '../settings.ts';
 
 export const gatewayUnreachable: Rule = {
   id: 'gateway-unreachable',
@@ -9,6 +10,8 @@ export const gatewayUnreachable: Rule = {
   reads: ['connections'],
   title: 'The gateway does not answer',
   why: "The node reaches only its own subnet, so name servers, time servers and registries outside it are unreachable. The gateway's address is wrong, or the router is down.",
+  settings: ifQuoted(...linkSettings('routes')),
+  withoutSetting: 'No config sets that gateway. Correct it where it comes from, such as the DHCP server, or bring the router back.',
   remedy: ['Correct `network.gateway` and run ', conditional('ichor apply'), ', or bring the router back.'],
   find: onNodes(({ routes = [], silentNeighbours = [] }) => ({
     evidence: routes.flatMap(({ destination, gateway }) =>

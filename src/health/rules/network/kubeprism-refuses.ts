@@ -9,6 +9,7 @@ export const kubeprismRefuses: Rule = {
   reads: ['pods'],
   title: 'Pods cannot reach KubePrism',
   why: 'The CNI calls the API server at localhost:7445, and KubePrism is off or knows no healthy API server.',
+  settings: ['machine.features.kubePrism', 'KubePrismConfig'],
   remedy: ['Remove the patch that switches KubePrism off or moves its port, and run ', conditional('ichor apply'), '.'],
   texts: { other: ['127.0.0.1:7445: connect: connection refused', '[::1]:7445: connect: connection refused'] },
   find: inPods,

@@ -2,6 +2,7 @@ import { namesOf, nodeNamed } from '../../search.ts';
 import { blameNodes } from '../paths.ts';
 import type { Rule } from '../../rule.ts';
 import { inspect } from '../../remedy.ts';
+import { FIREWALL, KUBESPAN } from '../settings.ts';
 
 export const kubespanPeerDown: Rule = {
   id: 'kubespan-peer-down',
@@ -11,6 +12,7 @@ export const kubespanPeerDown: Rule = {
   normalDuring: ['boot', 'run'],
   title: 'A KubeSpan peer is down',
   why: 'The two nodes have had no WireGuard handshake at any known endpoint, so the traffic between them is lost.',
+  settings: [...FIREWALL, ...KUBESPAN],
   remedy: [
     'Allow UDP port 51820 to at least one of the two nodes. ',
     inspect('ichor talosctl NODE -- get kubespanpeerstatuses'),

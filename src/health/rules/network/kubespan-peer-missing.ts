@@ -2,6 +2,7 @@ import type { Rule } from '../../rule.ts';
 import { nodeNamed } from '../../search.ts';
 import { blameNodes } from '../paths.ts';
 import { inspect } from '../../remedy.ts';
+import { KUBESPAN } from '../settings.ts';
 
 export const kubespanPeerMissing: Rule = {
   id: 'kubespan-peer-missing',
@@ -12,6 +13,7 @@ export const kubespanPeerMissing: Rule = {
   severity: 'warning',
   title: 'A node cannot contact a KubeSpan peer',
   why: 'Discovery has not reported the peer or any of its endpoints, so the node never tries a handshake.',
+  settings: [...KUBESPAN, 'cluster.discovery', 'DiscoveryServiceConfig'],
   remedy: [
     'Check that both nodes reach the discovery service, and that `filters.endpoints` does not exclude every address. ',
     inspect('ichor talosctl NODE -- get kubespanpeerspecs'),

@@ -8,6 +8,7 @@ export const nameNotInCertificate: Rule = {
   reads: ['logs'],
   title: "The API's certificate lacks the name that the client connects to",
   why: "The name or address was added after the certificate's names were set.",
+  settings: ['cluster.apiServer.certSANs', 'KubeAPIServerConfig.certExtraSANs'],
   remedy: [
     'Add the name to `certSANs` in the cluster file, and run ',
     conditional('ichor apply'),

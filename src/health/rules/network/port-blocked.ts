@@ -2,6 +2,7 @@ import type { Rule } from '../../rule.ts';
 import { blockedInboundPorts, describeService } from '../../facts.ts';
 import { onNodes } from '../../search.ts';
 import { nodeNames } from '../../../base/node-names.ts';
+import { FIREWALL } from '../settings.ts';
 
 export const portBlocked: Rule = {
   id: 'port-blocked',
@@ -10,6 +11,7 @@ export const portBlocked: Rule = {
   reads: ['connections', 'node-state'],
   title: 'Nodes cannot connect to a port of another node',
   why: 'The node is up, and packets to this port are dropped: by its ingress firewall, by a firewall between the nodes, or by port isolation on the switch.',
+  settings: FIREWALL,
   remedy:
     "Allow the port between the nodes: in the switch, the hypervisor's firewall, or the NetworkRuleConfig patches of the file.",
   texts: { other: ['dial tcp …:2380: i/o timeout'] },

@@ -7,6 +7,7 @@ export const routeDiscards: Rule = {
   reads: ['connections', 'node-state'],
   title: 'A route discards cluster traffic',
   why: 'The node has a blackhole, unreachable or prohibit route for another node or for a system Service.',
+  settings: ['BlackholeRouteConfig'],
   remedy: "Remove the route from the node's config, or from the pod that sets it.",
   find: onNodes(({ name, blackholes = [] }, evidence) => {
     // Match only single-address routes. Wider blackhole routes commonly guard against leaks, and more specific routes override them.

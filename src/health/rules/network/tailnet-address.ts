@@ -1,6 +1,7 @@
 import type { Rule } from '../../rule.ts';
 import { onNodes } from '../../search.ts';
 import { conditional } from '../../remedy.ts';
+import { NODE_IP, ETCD_SUBNETS } from '../settings.ts';
 
 export const tailnetAddress: Rule = {
   id: 'tailnet-address',
@@ -9,6 +10,7 @@ export const tailnetAddress: Rule = {
   reads: ['node-state'],
   title: "Kubernetes or etcd uses the node's tailnet address",
   why: 'Talos chose the tailnet address because no subnet is pinned. The cluster then fails whenever the tailnet does.',
+  settings: [...NODE_IP, ...ETCD_SUBNETS],
   remedy: ['Set `network.subnet` in the file, and run ', conditional('ichor apply'), '.'],
   find: onNodes(({ addresses = [], facts, wanted }) => ({
     evidence: addresses.flatMap(({ linkName, address }) => {

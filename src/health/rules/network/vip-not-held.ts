@@ -3,6 +3,7 @@ import { vipHolders } from '../../facts.ts';
 import { isUp, namesOf, onCluster, controlPlaneEvidence } from '../../search.ts';
 import type { Evidence } from '../../evidence.ts';
 import { conditional } from '../../remedy.ts';
+import { VIP } from '../settings.ts';
 
 const NOT_APPLIED = [
   'No running config has the VIP: ',
@@ -19,6 +20,7 @@ export const vipNotHeld: Rule = {
   normalDuring: ['boot', 'run'],
   title: 'No control plane has the VIP',
   why: 'Talos elects the holder through etcd, so there is no VIP before the bootstrap or without quorum. If the holder loses power, the VIP moves within a minute.',
+  settings: VIP,
   remedy: 'If etcd is healthy, check that the VIP is set on a link that the control planes have.',
   texts: { talos: ['campaign failure'] },
   find: onCluster(

@@ -11,6 +11,7 @@ export const agentSkipsNodes: Rule = {
   normalDuring: ['boot', 'run'],
   title: "kube-proxy or the CNI's agent is not scheduled on every node",
   why: 'A node selector, an affinity or a missing toleration keeps its DaemonSet off some nodes. Service rules or routes on those nodes are no longer updated.',
+  objects: { kinds: ['DaemonSet'] },
   remedy: ['Remove the restriction with ', conditional('kubectl -n kube-system edit daemonset NAME'), '.'],
   fails: 'status',
   find: ({ kubernetes, nodes }) => {

@@ -3,6 +3,7 @@ import { serviceNamed } from '../../object-facts.ts';
 import { ipsOf, namesOf, nodeAt, onCluster, controlPlaneEvidence } from '../../search.ts';
 import type { Rule } from '../../rule.ts';
 import { conditional } from '../../remedy.ts';
+import { apiServerArgs } from '../settings.ts';
 
 export const apiAdvertisedWrongly: Rule = {
   id: 'api-advertised-wrongly',
@@ -12,7 +13,7 @@ export const apiAdvertisedWrongly: Rule = {
   normalDuring: ['boot'],
   title: 'An API server advertises an address that no node has',
   why: 'Pods reach the API through the Service `kubernetes`, which sends a share of their connections to that address.',
-  setting: /\.advertise-address$/,
+  settings: apiServerArgs('advertise-address'),
   remedy: ["Remove `advertise-address` from the API server's `extraArgs`, and run ", conditional('ichor apply'), '.'],
   find: onCluster((evidence) => {
     const ready = serviceNamed(evidence, 'default/kubernetes')?.ready ?? [];

@@ -22,6 +22,7 @@ export const apiServiceDown: Rule = {
       return isLasting
         ? {
             remedy: remedyFor(name),
+            culprits: [`APIService ${name}`],
             involves: nodesBehind(evidence, service),
             evidence: [`${name}: ${condenseMessage(message)} (${reason})`],
           }

@@ -11,7 +11,7 @@ export const controllerDisabled: Rule = {
   reads: ['objects'],
   title: 'An essential controller is switched off',
   why: 'The API server accepts the objects that this controller manages, but nothing acts on them.',
-  setting: /\.extraArgs\.controllers\b/,
+  settings: ['cluster.controllerManager.extraArgs.controllers', 'KubeControllerManagerConfig.extraArgs.controllers'],
   remedy: ["Correct `controllers` in the controller manager's `extraArgs`, and run ", conditional('ichor apply'), '.'],
   find: onCluster(({ kubernetes }) => ({
     evidence: (kubernetes?.disabledControllers ?? []).flatMap((name) =>

@@ -2,6 +2,7 @@ import { isControlPlaneSettled, OVERDUE_MS, formatSeconds } from '../../object-f
 import { namesOf, controlPlaneEvidence } from '../../search.ts';
 import type { Rule } from '../../rule.ts';
 import { inspect } from '../../remedy.ts';
+import { CONTROLLER_MANAGER, SCHEDULER, staticPodSettings } from '../settings.ts';
 
 export const controllerIdle: Rule = {
   id: 'controller-idle',
@@ -11,6 +12,7 @@ export const controllerIdle: Rule = {
   normalDuring: ['boot', 'run'],
   title: 'The scheduler or the controller manager is inactive',
   why: 'Only the instance that holds the Lease is active. Without a holder, existing pods keep running, but nothing new is created, scheduled or cleaned up.',
+  settings: [...CONTROLLER_MANAGER, ...SCHEDULER],
   remedy: [
     "Read the component's log on each control plane with ",
     inspect('ichor logs CONTROL_PLANE COMPONENT'),
@@ -33,6 +35,7 @@ export const controllerIdle: Rule = {
       return lines.length > 0 && isControlPlaneSettled(evidence)
         ? {
             subject,
+            settings: staticPodSettings([subject]),
             message: `${subject} is inactive`,
             involves: namesOf(controlPlaneEvidence(evidence)),
             evidence: lines,

@@ -9,6 +9,7 @@ export const corefileInvalid: Rule = {
   reads: ['objects'],
   title: 'CoreDNS rejects its changed Corefile',
   why: 'Running pods keep the previous Corefile. Each new pod crashes.',
+  objects: { kinds: ['ConfigMap'], of: 'coredns' },
   remedy: ['Correct the Corefile with ', conditional('kubectl -n kube-system edit configmap coredns'), '.'],
   texts: {
     other: [

@@ -1,6 +1,12 @@
 import { onCluster } from '../../search.ts';
 import type { Rule } from '../../rule.ts';
-import { inspect } from '../../remedy.ts';
+import { inspect, deleteCommand } from '../../remedy.ts';
+
+const ALLOW = [
+    'Allow ingress to CoreDNS on port 53, and egress from CoreDNS. ',
+    inspect('ichor doctor --probe'),
+    ' shows whether lookups fail.',
+  ];
 
 export const dnsPolicyBlocks: Rule = {
   id: 'dns-policy-blocks',
@@ -8,13 +14,11 @@ export const dnsPolicyBlocks: Rule = {
   reads: ['objects'],
   title: 'A NetworkPolicy blocks CoreDNS traffic',
   why: 'The policy isolates CoreDNS, and no other NetworkPolicy allows its incoming queries or its egress. That has no effect if the CNI enforces no policies, or if a CNI-specific policy allows the traffic.',
-  remedy: [
-    'Allow ingress to CoreDNS on port 53, and egress from CoreDNS. ',
-    inspect('ichor doctor --probe'),
-    ' shows whether lookups fail.',
-  ],
+  remedy: ALLOW,
   severity: 'warning',
-  find: onCluster(({ kubernetes }) => ({
-    evidence: (kubernetes?.dnsPolicies ?? []).map((name) => `NetworkPolicy ${name} selects its pods`),
-  })),
+  find: onCluster(({ kubernetes }) => {
+    const culprits = (kubernetes?.dnsPolicies ?? []).map((name) => `NetworkPolicy ${name}`);
+    const deletions = culprits.flatMap((object, index) => [index === 0 ? ' Or remove the policy with ' : ' and ', deleteCommand(object)]);
+    return { culprits, remedy: [...ALLOW, ...deletions, '.'], evidence: culprits.map((object) => `${object} selects its pods`) };
+  }),
 };

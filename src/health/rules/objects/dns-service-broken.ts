@@ -11,6 +11,7 @@ export const dnsServiceBroken: Rule = {
   normalDuring: ['boot', 'run'],
   title: 'The Service kube-dns does not route to CoreDNS',
   why: 'Pods send every DNS query to this Service, so they cannot resolve any name.',
+  objects: { kinds: ['Service', 'Deployment'], of: 'coredns' },
   remedy: [
     'Run ',
     conditional('kubectl -n kube-system edit service kube-dns'),

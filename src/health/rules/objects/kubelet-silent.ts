@@ -2,6 +2,7 @@ import { isControlPlaneSettled, OVERDUE_MS, formatSeconds } from '../../object-f
 import { lastQuotedLines, logOf, onNodes } from '../../search.ts';
 import type { Rule } from '../../rule.ts';
 import { inspect } from '../../remedy.ts';
+import { KUBELET_OPTIONS } from '../settings.ts';
 
 export const kubeletSilent: Rule = {
   id: 'kubelet-silent',
@@ -11,6 +12,7 @@ export const kubeletSilent: Rule = {
   normalDuring: ['boot', 'run'],
   title: 'The kubelet has stopped reporting',
   why: 'The kubelet hangs, or the API server does not accept its requests. Its Node still shows as Ready, and will soon be NotReady.',
+  settings: KUBELET_OPTIONS,
   remedy: [inspect('ichor logs NODE kubelet'), ' shows why.'],
   find: onNodes((node, evidence) => {
     const { name, ready } = node.facts.kubernetesNode ?? {};

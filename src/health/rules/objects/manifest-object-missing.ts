@@ -12,6 +12,7 @@ export const manifestObjectMissing: Rule = {
   normalDuring: ['boot', 'run'],
   title: "An object of Talos' own manifests is missing",
   why: 'Talos creates kube-proxy, CoreDNS, flannel and their permissions once. From 1.13 on, it does not recreate deleted objects.',
+  objects: { kinds: [] },
   remedy: [
     'Run ',
     cure('ichor apply'),

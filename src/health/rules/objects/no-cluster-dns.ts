@@ -12,6 +12,7 @@ export const noClusterDns: Rule = {
   normalDuring: ['boot', 'run'],
   title: 'The cluster has no working DNS',
   why: 'Pods cannot resolve any name, not even those of Services.',
+  objects: { kinds: ['Service', 'Deployment'], of: 'coredns' },
   remedy: [
     'If CoreDNS is off in the file, install your own DNS server, or turn it on and run ',
     conditional('ichor apply'),

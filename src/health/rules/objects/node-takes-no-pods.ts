@@ -2,6 +2,7 @@ import { placementOf, hasActiveWorkload, STARTING_MS } from '../../object-facts.
 import { onNodes } from '../../search.ts';
 import type { Rule } from '../../rule.ts';
 import { inspect } from '../../remedy.ts';
+import { kubeletArgs, kubeletConfig } from '../settings.ts';
 
 export const nodeTakesNoPods: Rule = {
   id: 'node-takes-no-pods',
@@ -11,6 +12,7 @@ export const nodeTakesNoPods: Rule = {
   normalDuring: ['boot', 'run'],
   title: 'The Node is Ready, but cannot accept new pods',
   why: 'The node is short of memory or process ids, has reached `maxPods`, has no pod range, or waits for a cloud controller or a CNI.',
+  settings: [...kubeletConfig('maxPods', 'podsPerCore', 'evictionHard', 'evictionSoft', 'systemReserved', 'kubeReserved'),...kubeletArgs('max-pods', 'eviction-hard', 'system-reserved', 'kube-reserved', 'cloud-provider'),'cluster.externalCloudProvider.enabled'],
   remedy: [
     inspect('kubectl describe node NODE'),
     " shows its conditions, taints and pods. Check the kubelet's `maxPods`, reserved resources and eviction thresholds.",

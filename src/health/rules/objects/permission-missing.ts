@@ -10,6 +10,7 @@ export const permissionMissing: Rule = {
   normalDuring: ['boot', 'run'],
   title: 'A system component lacks a permission that it needs',
   why: 'A ClusterRole or its binding was changed or deleted. The component may keep running on stale data, but fails at its next start.',
+  objects: { kinds: ['ClusterRole', 'ClusterRoleBinding'] },
   remedy: [
     'If the role or binding is one of Talos and was deleted, ',
     conditional('ichor apply'),

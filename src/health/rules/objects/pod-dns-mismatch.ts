@@ -2,6 +2,7 @@ import { DNS_SERVICE, hasActiveWorkload, serviceNamed } from '../../object-facts
 import { nodeAt, onNodes } from '../../search.ts';
 import type { Rule } from '../../rule.ts';
 import { conditional } from '../../remedy.ts';
+import { kubeletArgs, kubeletConfig } from '../settings.ts';
 
 export const podDnsMismatch: Rule = {
   id: 'pod-dns-mismatch',
@@ -10,9 +11,11 @@ export const podDnsMismatch: Rule = {
   normalDuring: ['boot'],
   title: "The kubelet's DNS settings do not match the cluster's DNS",
   why: 'The kubelet writes a name server and a domain into each new pod. Names of Services resolve only if CoreDNS serves that domain at that address.',
-  setting: /\bclusterDNS\b/,
+  settings: [
+    'machine.kubelet.clusterDNS', 'KubeletConfig.clusterDNS', ...kubeletConfig('clusterDNS'), ...kubeletArgs('cluster-dns')],
+  afterwards: ' Pods that started meanwhile keep the wrong settings until they are recreated.',
   remedy: [
-    "Correct the kubelet's `clusterDNS` and run ",
+    "Correct the kubelet's `clusterDNS` or `clusterDomain` and run ",
     conditional('ichor apply'),
     ', or correct the Corefile with ',
     conditional('kubectl -n kube-system edit configmap coredns'),
@@ -23,19 +26,25 @@ export const podDnsMismatch: Rule = {
     const { services = [], dnsZones } = evidence.kubernetes ?? {};
     const [address] = serviceNamed(evidence, DNS_SERVICE)?.clusterIps ?? [];
     // Accept link-local addresses, since a node-local DNS cache listens on one.
-    const isServed = podDns.servers.some(
+    const isServed = podDns.servers.length === 0 || podDns.servers.some(
       (ip) =>
         ip.startsWith('169.254.') ||
         nodeAt(evidence, ip) !== undefined ||
         services.some(({ clusterIps }) => clusterIps.includes(ip)),
     );
-    return {
-      evidence: [
-        address === undefined || isServed ? [] : `pods ask ${podDns.servers.join(', ')}, and kube-dns has ${address}`,
-        podDns.domain !== '' && dnsZones?.includes(podDns.domain) === false
-          ? `the Corefile has no kubernetes plugin for ${podDns.domain}`
-          : [],
-      ].flat(),
-    };
+    if (address !== undefined && !isServed)
+      return {
+        remedy: [`Set the kubelet's \`clusterDNS\` to ${address} or remove it, and run `, conditional('ichor apply'), '.'],
+        evidence: [`pods ask ${podDns.servers.join(', ')}, and kube-dns has ${address}`],
+      };
+    return (
+      podDns.domain !== '' &&
+      dnsZones?.includes(podDns.domain) === false && {
+        subject: 'domain',
+        settings: [...kubeletConfig('clusterDomain'), ...kubeletArgs('cluster-domain'), 'cluster.network.dnsDomain', 'KubeNetworkConfig.dnsDomain'],
+        objects: { kinds: ['ConfigMap'], of: 'coredns' },
+        evidence: [`the Corefile has no kubernetes plugin for ${podDns.domain}`],
+      }
+    );
   }),
 };

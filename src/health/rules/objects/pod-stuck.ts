@@ -2,6 +2,7 @@ import { isSystem, OVERDUE_MS, STARTING_MS, whyTroubled } from '../../object-fac
 import { onPods } from '../../search.ts';
 import type { Rule } from '../../rule.ts';
 import { inspect } from '../../remedy.ts';
+import { POD_OBJECTS } from '../settings.ts';
 
 const NOT_CREATED =
   /^(ContainerCreating|CreateContainer(Config)?Error|RunContainerError|StartError|InvalidImageName|ErrImageNeverPull)$/;
@@ -35,6 +36,7 @@ export const podStuck: Rule = {
   normalDuring: ['boot', 'run'],
   title: 'A pod does not start, or a system pod does not become ready',
   why: 'The pod is missing a volume, a ConfigMap, a sandbox or the like, or its readiness probe fails.',
+  objects: { kinds: POD_OBJECTS },
   remedy: [inspect('kubectl describe pod'), " shows the pod's events."],
   find: onPods((pod) => {
     const { name, reason, messages, unreadyMs = 0 } = pod;

@@ -1,5 +1,6 @@
 import { isSystem, refusalText } from '../../object-facts.ts';
 import type { Rule } from '../../rule.ts';
+import { deleteCommand } from '../../remedy.ts';
 
 export const podsRefused: Rule = {
   id: 'pods-refused',
@@ -30,7 +31,13 @@ export const podsRefused: Rule = {
       if (hasOwnRule || isIntended) return [];
       // A missing ServiceAccount may come from a start or a fault. A quota or a policy is somebody's decision.
       const isDecided = !message.includes('service account') && !message.includes('serviceaccount');
+      const quota = /(?:exceeded|failed) quota: ([\w.-]+)/.exec(message)?.[1];
+      const culprit = quota && `ResourceQuota ${object.split(/[ /]/)[1]}/${quota}`;
       return {
+        ...(culprit !== undefined && {
+          culprits: [culprit],
+          remedy: ['Raise the quota, or delete it with ', deleteCommand(culprit), '. The controller may take some minutes to try again.'],
+        }),
         ...(isDecided && { follows: [], normalDuring: [] }),
         severity: by === 'controller' || isSystem(object) ? 'error' : 'warning',
         evidence: [`${object}${by === 'dry-run' ? ' (dry run)' : ''}: ${refusalText(message)}`],

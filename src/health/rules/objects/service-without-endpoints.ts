@@ -9,6 +9,7 @@ export const serviceWithoutEndpoints: Rule = {
   normalDuring: ['boot', 'run'],
   title: 'A system Service has no endpoint',
   why: 'Connections to the Service are refused.',
+  objects: { kinds: ['Service'] },
   remedy: "Compare the Service's selector with the pod labels. Delete the Service if its software was removed.",
   severity: 'warning',
   find: (evidence) =>

@@ -2,6 +2,7 @@ import { condenseMessage } from '../../../observe/symptoms/problem.ts';
 import { SETTLING_MS } from '../../object-facts.ts';
 import { namesOf, nodeNamed, controlPlaneEvidence } from '../../search.ts';
 import type { Rule } from '../../rule.ts';
+import { POD_OBJECTS } from '../settings.ts';
 
 const FAILURE =
   /failed to (list|watch|retrieve node)|sync failed|failed to execute iptables|plugin\/errors(?!.*HINFO).*(timeout|refused|unreachable|no route)/i;
@@ -30,6 +31,7 @@ export const systemPodErrors: Rule = {
   normalDuring: ['boot', 'run'],
   title: 'A system pod is running, but keeps logging errors',
   why: "kube-proxy, CoreDNS and a CNI's agent stay ready when they lose the API server or their upstream resolver, or cannot program the kernel.",
+  objects: { kinds: POD_OBJECTS },
   remedy: "The log line names what fails. Check recent changes to the pod's ConfigMap and arguments.",
   find: (evidence) =>
     (evidence.kubernetes?.podLogs ?? []).flatMap(({ pod, node: name, lines }) => {

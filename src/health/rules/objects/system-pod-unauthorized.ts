@@ -2,6 +2,7 @@ import { condenseMessage } from '../../../observe/symptoms/problem.ts';
 import { conditional } from '../../remedy.ts';
 import type { Rule } from '../../rule.ts';
 import { onNodes } from '../../search.ts';
+import { apiServerArgs } from '../settings.ts';
 
 /** A refused client retries at least once a minute. */
 const RECENT_MS = 60_000;
@@ -17,6 +18,7 @@ export const systemPodUnauthorized: Rule = {
   normalDuring: ['boot', 'run'],
   title: 'The API server refuses the tokens of system pods',
   why: 'The issuer or the key of service account tokens has changed. The pods stay ready but see no changes, so new Services and pods are unreachable.',
+  settings: [...apiServerArgs('service-account-issuer', 'api-audiences'), 'KubeServiceAccountConfig.issuer.issuerURL'],
   remedy: [
     'New pods get valid tokens: run ',
     conditional('kubectl -n kube-system rollout restart daemonsets,deployments'),

@@ -35,6 +35,7 @@ export const webhookDown: Rule = {
           '.',
         ],
       }),
+      culprits: down.map(({ configuration }) => configuration),
       involves: down.flatMap(({ service }) => nodesBehind(evidence, service)),
       evidence: [
         ...down.map(

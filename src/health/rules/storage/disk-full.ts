@@ -3,6 +3,7 @@ import { EVICTION_THRESHOLD_PERCENT, EARLY_IMAGE_CLEARING } from '../../../catal
 import type { Rule } from '../../rule.ts';
 import { onNodes } from '../../search.ts';
 import { conditional, inspect } from '../../remedy.ts';
+import { kubeletArgs, kubeletConfig } from '../settings.ts';
 
 const THRESHOLDS = Object.entries(EARLY_IMAGE_CLEARING).map(([key, value]) => `\`${key}: ${value}\``);
 
@@ -12,6 +13,7 @@ export const diskFull: Rule = {
   reads: ['observation'],
   title: "The node's disk is full",
   why: "Images, logs and pods' files share EPHEMERAL. The kubelet evicts pods once it is 90% full.",
+  settings: [...kubeletConfig('imageGCHighThresholdPercent', 'imageGCLowThresholdPercent', 'evictionHard', 'evictionSoft'), ...kubeletArgs('eviction-hard')],
   remedy: [
     inspect('ichor status --evidence'),
     ` shows what fills it. If unused images do, give the kubelet ${THRESHOLDS.join(' and ')} in a patch, and run `,

@@ -1,6 +1,5 @@
-import { condenseMessage } from '../../../observe/symptoms/problem.ts';
 import type { Rule } from '../../rule.ts';
-import { onNodes } from '../../search.ts';
+import { onNodes, ofVolumes } from '../../search.ts';
 import { waitsForInstall } from '../../../observe/symptoms/machine.ts';
 
 export const volumeFails: Rule = {
@@ -11,12 +10,14 @@ export const volumeFails: Rule = {
   restates: ['volumes-ready', 'no-diagnostics'],
   title: 'A volume has failed',
   why: "Talos' message names the reason.",
+  settings: ['UserVolumeConfig', 'VolumeConfig'],
   remedy: "Check the disk, and the volume's size and selector in the cluster file.",
   texts: { talos: ['multiple disks matched … for disk volume'] },
-  find: onNodes(({ facts }) => ({
-    evidence: (facts.volumes ?? [])
-      // A whole-disk volume that selects by `system_disk` keeps the error that STATE has during an install.
-      .filter(({ id, phase, error = '' }) => phase === 'failed' && (id.startsWith('u-') || !waitsForInstall(error)))
-      .map(({ id, error = '' }) => `volume ${id}: ${condenseMessage(error)}`),
-  })),
+  find: onNodes(({ facts }) =>
+    ofVolumes(
+      (facts.volumes ?? [])
+        // A whole-disk volume that selects by `system_disk` keeps the error that STATE has during an install.
+        .filter(({ id, phase, error = '' }) => phase === 'failed' && (id.startsWith('u-') || !waitsForInstall(error))),
+    ),
+  ),
 };

@@ -9,6 +9,7 @@ export const volumeWithoutDisk: Rule = {
   restates: ['volumes-ready', 'no-diagnostics'],
   title: 'No disk matches a volume',
   why: 'The disk is missing, or the selector is too strict.',
+  settings: ['UserVolumeConfig', 'VolumeConfig'],
   remedy: [
     inspect('ichor status'),
     " lists the disks. Reconnect a missing disk, or correct the volume's `disk` in the file, and run ",

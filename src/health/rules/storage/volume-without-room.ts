@@ -9,6 +9,7 @@ export const volumeWithoutRoom: Rule = {
   restates: ['volumes-ready', 'no-diagnostics'],
   title: 'No disk has room for a volume',
   why: 'The disk holds data of another system, or other volumes fill it. EPHEMERAL takes the whole system disk unless it is limited.',
+  settings: ['UserVolumeConfig', 'VolumeConfig'],
   remedy: [
     inspect('ichor plan'),
     ' names old data that is in the way, with the consent that erases it. Otherwise make the volumes of that disk smaller, or use another disk.',

@@ -1,6 +1,7 @@
 import { lastQuotedLines, logOf, onNodes } from '../../search.ts';
 import type { Rule } from '../../rule.ts';
 import { conditional } from '../../remedy.ts';
+import { sysctls } from '../settings.ts';
 
 export const conntrackFull: Rule = {
   id: 'conntrack-full',
@@ -8,6 +9,7 @@ export const conntrackFull: Rule = {
   reads: ['connections'],
   title: 'The connection tracking table is full',
   why: 'The kernel drops the first packet of each new connection.',
+  settings: sysctls('net.netfilter.nf_conntrack_max', 'net.nf_conntrack_max'),
   remedy: [
     'Find the pod that opens so many connections, or raise the sysctl `net.netfilter.nf_conntrack_max` and run ',
     conditional('ichor apply'),

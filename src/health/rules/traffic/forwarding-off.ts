@@ -2,6 +2,7 @@ import { hasActiveWorkload } from '../../object-facts.ts';
 import { onNodes } from '../../search.ts';
 import type { Rule } from '../../rule.ts';
 import { conditional } from '../../remedy.ts';
+import { sysctls } from '../settings.ts';
 
 export const forwardingOff: Rule = {
   id: 'forwarding-off',
@@ -10,14 +11,9 @@ export const forwardingOff: Rule = {
   normalDuring: ['boot'],
   title: 'A kernel setting that pod traffic needs is off',
   why: 'Without `ip_forward`, pod traffic cannot leave the node. Without `bridge-nf-call-iptables`, a Service fails whenever it picks a pod on the same node.',
-  setting: /\.(ip_forward|bridge-nf-call-iptables)$/,
-  remedy: [
-    "Remove the setting from the node's sysctls, and run ",
-    conditional('ichor apply'),
-    '. If a pod has changed it, run ',
-    conditional('ichor reboot NODE'),
-    '.',
-  ],
+  settings: sysctls('net.ipv4.ip_forward', 'net.ipv4.conf.all.forwarding', 'net.bridge.bridge-nf-call-iptables'),
+  remedy: ['Remove the setting from the sysctls, and run ', conditional('ichor apply'), '.'],
+  withoutSetting: ['No config sets it, so a privileged pod has. Stop that pod, and run ', conditional('ichor reboot NODE'), '.'],
   find: onNodes(({ sysctls = {} }, evidence) => ({
     evidence: [
       'net.ipv4.ip_forward',

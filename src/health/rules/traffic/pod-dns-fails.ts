@@ -1,5 +1,6 @@
 import { failedTests } from '../paths.ts';
 import type { Rule } from '../../rule.ts';
+import { FIREWALL, POD_OBJECTS } from '../settings.ts';
 
 export const podDnsFails: Rule = {
   id: 'pod-dns-fails',
@@ -8,6 +9,8 @@ export const podDnsFails: Rule = {
   reads: ['probe'],
   title: 'Pods cannot resolve names of Services',
   why: "Their queries do not reach CoreDNS, or CoreDNS does not know the cluster's names.",
+  settings: FIREWALL,
+  objects: { kinds: [...POD_OBJECTS, 'Service'], of: 'coredns' },
   remedy: 'Check the Corefile, and any network policies or firewalls that filter UDP port 53.',
   find: failedTests({ dns: 'a pod cannot resolve kubernetes.default' }),
 };

@@ -1,6 +1,7 @@
 import { onNodes } from '../../search.ts';
 import type { Rule } from '../../rule.ts';
 import { conditional } from '../../remedy.ts';
+import { linkSettings } from '../settings.ts';
 
 export const podMtuTooLarge: Rule = {
   id: 'pod-mtu-too-large',
@@ -8,6 +9,7 @@ export const podMtuTooLarge: Rule = {
   reads: ['connections', 'node-state'],
   title: "The pod network has a larger MTU than the node's link",
   why: "The CNI chose its MTU before the link's MTU was lowered, so large packets from pods no longer fit.",
+  settings: linkSettings('mtu'),
   remedy: ["Restore the link's MTU, or run ", conditional('ichor reboot NODE'), ' so that the CNI adopts it.'],
   severity: 'warning',
   find: onNodes(({ addresses = [], links = [], facts }) => {

@@ -1,6 +1,7 @@
 import { placementOf, hasActiveWorkload, STARTING_MS } from '../../object-facts.ts';
 import { ipsOf, isUp, namesOf, onNodes } from '../../search.ts';
 import type { Rule } from '../../rule.ts';
+import { ifQuoted, linkSettings } from '../settings.ts';
 
 export const podRouteMissing: Rule = {
   id: 'pod-route-missing',
@@ -10,6 +11,7 @@ export const podRouteMissing: Rule = {
   normalDuring: ['boot', 'run'],
   title: "The node has no working route to another node's pods",
   why: "flannel sets one route for each node's pod range. Without it, pods on the two nodes cannot reach each other.",
+  settings: ifQuoted(...linkSettings('routes')),
   remedy:
     "Delete the node's kube-flannel pod, which sets the routes when it starts. Remove any other route for that range.",
   find: (evidence, matches) => {

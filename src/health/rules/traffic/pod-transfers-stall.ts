@@ -1,5 +1,6 @@
 import { blameNodes, failedPaths } from '../paths.ts';
 import type { Rule } from '../../rule.ts';
+import { linkSettings, POD_OBJECTS } from '../settings.ts';
 
 export const podTransfersStall: Rule = {
   id: 'pod-transfers-stall',
@@ -8,6 +9,8 @@ export const podTransfersStall: Rule = {
   reads: ['probe'],
   title: 'Large packets get lost between pods',
   why: "The pods' MTU plus the tunnel's header is more than the network between the nodes carries.",
+  settings: linkSettings('mtu'),
+  objects: { kinds: POD_OBJECTS, of: 'cni' },
   remedy: "Lower the MTU of the nodes' links or of the CNI, and recreate the pods.",
   find: (evidence) =>
     blameNodes(

@@ -1,5 +1,6 @@
 import { failedTests } from '../paths.ts';
 import type { Rule } from '../../rule.ts';
+import { NAME_SERVERS, HOST_DNS } from '../settings.ts';
 
 export const upstreamDnsFails: Rule = {
   id: 'upstream-dns-fails',
@@ -8,6 +9,8 @@ export const upstreamDnsFails: Rule = {
   reads: ['probe'],
   title: 'Pods cannot resolve names outside the cluster',
   why: 'CoreDNS answers for Services, but gets no answer from the resolver that it forwards other names to.',
+  settings: [...HOST_DNS, ...NAME_SERVERS],
+  objects: { kinds: ['ConfigMap'], of: 'coredns' },
   remedy: 'Check `forward` in the Corefile, and whether pods reach that resolver.',
   find: failedTests({ upstream: 'the lookup of an external name fails or times out' }),
 };

@@ -10,6 +10,10 @@ import { traitsOf } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
 import type { VerifyResult } from './wait-until-healthy.ts';
 import { valueOf } from '../../../observe/facts/observation.ts';
+import { windowsOf } from '../../../observe/facts/waves.ts';
+import type { Cluster } from '../../../spec/model.ts';
+import { windowStateAt } from '../plan/maintenance-window.ts';
+import { ESTIMATES_MS } from '../step/estimates.ts';
 
 export interface Planned {
   readonly observation: Observation;
@@ -76,8 +80,16 @@ async function assessOnce(deps: AssessDeps, checksMs: number, known?: Planned): 
     upkeep,
     findings: plan.findings,
     kubernetesUpgrade: upgradeIn(plan),
+    closedWindows: closedWindows(input.cluster, observation),
   });
   return { observation, plan, conditions, evidence, causes: diagnose(evidence) };
+}
+
+function closedWindows(cluster: Cluster, { at }: Observation): Evidence['closedWindows'] {
+  const closed = cluster.nodes
+    .map(({ name }) => name)
+    .filter((node) => windowStateAt(windowsOf(cluster, node), at, ESTIMATES_MS.restart).kind === 'closed');
+  return closed.length === 0 ? undefined : closed;
 }
 
 function upgradeIn({ steps, held = [] }: Plan): Evidence['kubernetesUpgrade'] {

@@ -1,0 +1,90 @@
+/** Adds to the evidence what tells where its faults come from. For a cluster without such a fault, it renders and reads nothing. */
+import { messageOf } from '../../base/errors.ts';
+import { optional } from '../../base/record.ts';
+import { findProblems } from '../../health/diagnose.ts';
+import type { Evidence, FileSetting } from '../../health/evidence.ts';
+import { readEditedObjects } from '../../health/gather/edited-objects.ts';
+import type { GatherOptions } from '../../health/gather/gather.ts';
+import { overlaps, placeOf, quotedPart, type Place } from '../../health/origin/match.ts';
+import { pathOf, questionOf, type Question } from '../../health/origin/trace.ts';
+import { INLINE_MANIFESTS } from '../../health/rules/settings.ts';
+import { controlPlaneEvidence, isUp } from '../../health/search.ts';
+import { manifestsIn, objectText, referenceOf } from '../../kubernetes/addons/manifests.ts';
+import { renderInput } from '../../observe/machine-config/render-nodes.ts';
+import { settingsOfFile } from '../../render/provenance.ts';
+import type { Cluster, NodeSpec } from '../../spec/model.ts';
+import { sampleOf, samplesFor, secretsOf } from '../../spec/node-features.ts';
+import { variablesIn } from '../../spec/patch-variables.ts';
+import { configValues } from '../../talos/config-values.ts';
+import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
+
+interface Sources extends Pick<GatherOptions, 'sessions'> {
+  readonly cluster: Cluster;
+  readonly bundle: SecretsBundle;
+}
+
+export async function withOrigins(evidence: Evidence, sources: Sources, signal: AbortSignal): Promise<Evidence> {
+  const questions = findProblems(evidence).map((problem) => questionOf(problem, evidence));
+  const nodes = evidence.nodes.map((node) => {
+    const own = questions.filter((one) => (one.patterns.length > 0 || one.readsManifests) && one.nodes.includes(node.name));
+    const spec = sources.cluster.nodes.find(({ name }) => name === node.name);
+    if (spec === undefined || own.length === 0) return node;
+    return { ...node, wanted: { ...node.wanted, settings: fileSettings(spec, own, sources) } };
+  });
+  const traced = { ...evidence, nodes };
+  return questions.some(({ readsObjects }) => readsObjects) ? withEditedObjects(traced, sources, signal) : traced;
+}
+
+/** The evidence gets no value of the config, except a word that it has already. */
+function fileSettings(
+  node: NodeSpec,
+  questions: readonly Question[],
+  { cluster, bundle }: Sources,
+): readonly FileSetting[] {
+  const features = samplesFor(cluster);
+  const samples = [...variablesIn(features).values(), ...secretsOf(cluster).map(sampleOf)];
+  return settingsOfFile(renderInput(cluster, node, { bundle, features })).flatMap(({ value, where, ...place }) => {
+    const asking = questions.filter(({ patterns }) => patterns.some((pattern) => overlaps(place, pathOf(pattern))));
+    const hasSecret = samples.some((sample) => value.includes(sample));
+    const isManifest = isInlineManifest(place) && questions.some(({ readsManifests }) => readsManifests);
+    if (asking.length === 0 && !hasSecret && !isManifest) return [];
+    return {
+      ...place,
+      where: `${where.file}:${where.line}`,
+      ...(hasSecret && { hasSecret }),
+      ...(isManifest && { objects: objectsIn(value) }),
+      ...optional('value', isInlineManifest(place) ? undefined : quotedPart(asking.map(({ text }) => text).join('\n'), value)),
+    };
+  });
+}
+
+function isInlineManifest(place: Place): boolean {
+  return INLINE_MANIFESTS.some((pattern) => overlaps(place, placeOf(pattern)));
+}
+
+function objectsIn(manifest: string): readonly string[] {
+  return (configValues(manifest) ?? []).flatMap((document) => {
+    try {
+      return manifestsIn(document, 'an inline manifest').map(referenceOf).map(objectText);
+    } catch {
+      // The rule `manifest-fails` reports an invalid manifest.
+      return [];
+    }
+  });
+}
+
+const CALL_MS = 10_000;
+
+async function withEditedObjects(evidence: Evidence, { sessions }: Sources, signal: AbortSignal): Promise<Evidence> {
+  const server = evidence.kubernetes && sessions.kubernetes()?.objects;
+  const plane = controlPlaneEvidence(evidence).find(isUp);
+  const session = plane && (await sessions.talos(plane.name, signal));
+  if (server === undefined || session === undefined) return evidence;
+  try {
+    const edited = await readEditedObjects(session, server, { signal, timeoutMs: CALL_MS });
+    return { ...evidence, changedObjects: [...(evidence.changedObjects ?? []), ...edited] };
+  } catch (reason) {
+    signal.throwIfAborted();
+    return { ...evidence, unread: [...evidence.unread, `edits of Talos' objects: ${messageOf(reason)}`] };
+  }
+}

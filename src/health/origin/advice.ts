@@ -1,0 +1,193 @@
+/**
+ * Fits the remedy of every rule to where its fault comes from. A rule words the fix for a setting that is in the cluster file. This step adds
+ * the line and the run's flags, or replaces the fix if no edit of the file would cure.
+ */
+import { groupBy, nodeNames } from '../../base/node-names.ts';
+import type { ChangedObject, Evidence } from '../evidence.ts';
+import { conditional, deleteCommand, inspect, type Remedy, type RemedyCommand } from '../remedy.ts';
+import { isError, type Problem } from '../rule.ts';
+import { overlaps, settingName } from './match.ts';
+import { driftOn, isImage, pathOf, questionOf, trace, type Drift, type Trace, type Written } from './trace.ts';
+import { canUndo, listed, undoOf, type Undo, type Work } from './undo.ts';
+
+type Parts = readonly (string | RemedyCommand)[];
+
+interface Traced extends Trace {
+  readonly problem: Problem;
+  readonly evidence: Evidence;
+  /** The work for the cluster's other errors. One run does it all, since a run that leaves a fault may wait for the cluster to be healthy. */
+  readonly elsewhere: Work;
+}
+
+export function adviseByOrigin(
+  problems: readonly Problem[],
+  evidence: Evidence,
+): (problem: Problem, remedy: Remedy) => Remedy {
+  const traces = new Map(problems.map((problem) => [problem, trace(problem, evidence)]));
+  return (problem, remedy) => {
+    const others = [...traces].flatMap(([other, its]) => (other !== problem && other.some(isError) ? its : []));
+    const elsewhere = {
+      drifted: others.flatMap(({ drifted }) => drifted.filter(canUndo)),
+      edited: others.flatMap(({ drifted, written, isQuoted }) => (drifted.length === 0 && isQuoted ? written : [])),
+    };
+    const own = traces.get(problem);
+    return own === undefined ? remedy : advise([remedy].flat(), { ...own, problem, evidence, elsewhere });
+  };
+}
+
+function advise(remedy: Parts, traced: Traced): Parts {
+  const { problem, drifted, written, objects, manifests } = traced;
+  const afterwards = [problem[0].rule.afterwards ?? []].flat();
+  // The rule knows the cure already.
+  if (remedy.some((part) => typeof part !== 'string' && part.role === 'cure')) return withFlags(remedy, traced);
+  if (drifted.length > 0) return [...forDrift(traced), ...afterwards];
+  const missing = objects.filter(({ editedBy }) => editedBy === undefined);
+  if (missing.length > 0) {
+    const undo = undoOf(traced.elsewhere, traced.evidence);
+    const names = listed(missing.map(({ object }) => object));
+    return [`The cluster lacks ${names}. Run `, undo.command, ` to restore that.${sideEffects(undo, traced)}`];
+  }
+  const general = [...(written.length > 0 ? forFile(remedy, traced) : forNoSetting(remedy, traced)), ...afterwards];
+  if (objects.length > 0) return [...forEditedObjects(objects), ' To keep the edit instead: ', ...general];
+  if (manifests.length > 0)
+    return [
+      ...general,
+      ` An inline manifest of the cluster file defines that object (${listed(manifests)}): correct it there too, and run `,
+      { ...conditional('ichor apply'), confirm: ['sync:manifests'] },
+      '. No run deletes the object.',
+    ];
+  return [...general, ...forUnknownOrigin(remedy, traced)];
+}
+
+function forDrift(traced: Traced): Parts {
+  const { drifted, written, isQuoted, elsewhere, evidence } = traced;
+  const isExtra = drifted.every(({ change }) => change === 'removed');
+  const lead = isExtra
+    ? `The cluster file does not have ${namesOf(drifted)}, which is set on ${nodesOf(drifted)}.`
+    : `The config of ${nodesOf(drifted)} differs from the cluster file in ${namesOf(drifted)}.`;
+  const rest =
+    written.length > 0
+      ? ` If the fault stays, correct ${placesOf(written)} in the cluster file.`
+      : isQuoted
+        ? ''
+        : ' If the fault stays, ask the doctor again.';
+  if (!drifted.some(canUndo))
+    return [`${lead} A run does not simply undo that. `, inspect('ichor plan'), ` shows both values, and what it takes.${rest}`];
+  const undo = undoOf({ ...elsewhere, drifted: [...drifted.filter(canUndo), ...elsewhere.drifted] }, evidence);
+  const effects = sideEffects(undo, traced);
+  const isAll = undo.alsoPruned === '' && effects === '';
+  const does = isExtra ? `removes it${isAll ? ' and nothing else' : ''}` : 'corrects it';
+  return [`${lead} Run `, undo.command, `, which ${does}.${effects}${rest}`];
+}
+
+function forFile(remedy: Parts, traced: Traced): Parts {
+  const run = remedy.some(isApply) ? [] : [' After an edit of the file, run ', conditional('ichor apply'), '.'];
+  const places = placesOf(traced.written);
+  return withFlags(
+    traced.isQuoted
+      ? [`The cluster file sets ${places}. `, ...remedy, ...run]
+      : [...remedy, ` In the cluster file, check ${places}.`, ...run],
+    traced,
+  );
+}
+
+function forNoSetting(remedy: Parts, traced: Traced): Parts {
+  const { withoutSetting } = traced.problem[0].rule;
+  return withoutSetting !== undefined && traced.isComplete ? [withoutSetting].flat() : withFlags(remedy, traced);
+}
+
+/** Gives a rule's own `ichor apply` the flags that it needs, if the rule is about settings or objects. */
+function withFlags(remedy: Parts, traced: Traced): Parts {
+  const { problem, written, elsewhere, evidence } = traced;
+  const [{ rule, settings = rule.settings ?? [] }] = problem;
+  if (!remedy.some(isApply) || (settings.length === 0 && rule.objects === undefined)) return remedy;
+  const { nodes: names } = questionOf(problem, evidence);
+  // If the file has no such setting yet, the rule's first one is what the user adds.
+  const added = settings.slice(0, 1).flatMap((pattern) =>
+    evidence.nodes
+      .filter(({ name, isControlPlane }) => names.includes(name) && (isControlPlane || !pathOf(pattern).path.startsWith('cluster.')))
+      .map(({ name: node }) => ({ ...pathOf(pattern), node })),
+  );
+  const edited = [...(written.length > 0 ? written : added), ...elsewhere.edited];
+  const undo = undoOf({ drifted: elsewhere.drifted, edited }, evidence);
+  return [...remedy.map((part) => (isApply(part) ? { ...undo.command, role: part.role } : part)), sideEffects(undo, traced)];
+}
+
+/** A run restores a deleted object of Talos' manifests, but leaves an edited one alone. */
+function forEditedObjects(objects: readonly ChangedObject[]): Parts {
+  const lead = [...groupBy(objects, ({ editedBy }) => editedBy)]
+    .map(([editor, own]) => `${listed(own.map(({ object }) => object))} was edited by ${editor}`)
+    .join('; ');
+  const confirm = [...new Set(objects.flatMap(({ addon }) => (addon ? `overwrite:addon/${addon.name}` : [])))];
+  const ofTalos = objects.flatMap(({ addon, object }) => (addon === undefined ? object : []));
+  // Of Talos' workloads, only CoreDNS reloads its ConfigMap.
+  const reader = /^ConfigMap kube-system\/(kube-flannel|kube-proxy)/m.exec(ofTalos.join('\n'))?.[1];
+  return [
+    `${lead}. To undo that, run `,
+    ...ofTalos.flatMap((object) => [deleteCommand(object), ', then ']),
+    { ...conditional('ichor apply'), ...(confirm.length > 0 && { confirm }) },
+    ...(reader === undefined
+      ? []
+      : [', then ', conditional('kubectl -n kube-system rollout restart daemonset', reader)]),
+    '.',
+  ];
+}
+
+/** A symptom may come from a setting that its rule does not list, so any hand edit on its nodes is named. */
+function forUnknownOrigin(remedy: Parts, traced: Traced): Parts {
+  const { problem, evidence, elsewhere, written, isQuoted } = traced;
+  const [{ rule, follows = rule.follows ?? [], settings = rule.settings ?? [] }] = problem;
+  const { nodes: names, patterns } = questionOf(problem, evidence);
+  const nodes = evidence.nodes.filter(({ name }) => names.includes(name));
+  if (settings.length > 0 && remedy.some(isApply) && nodes.some(({ facts }) => facts.config === undefined))
+    return written.length > 0
+      ? []
+      : [' If the setting was made on the node by hand, run ', conditional('ichor apply --prune'), '.'];
+  if (isQuoted || !problem.some(isError) || evidence.run !== undefined) return [];
+  const isClaimed = (one: Drift): boolean =>
+    elsewhere.drifted.some((other) => other.node === one.node && settingName(other) === settingName(one));
+  // A rule that follows nothing knows its cause. A setting that only the file has is most likely not applied yet.
+  const drifted = nodes
+    .flatMap(driftOn)
+    .filter((one) => canUndo(one) && !isClaimed(one) && !isImage(one))
+    .filter(
+      (one) =>
+        patterns.some((pattern) => typeof pattern === 'string' && overlaps(one, pathOf(pattern))) ||
+        (follows.length > 0 && one.change !== 'added' && one.wasFound !== true),
+    );
+  if (drifted.length === 0) return [];
+  const undo = undoOf({ ...elsewhere, drifted: [...drifted, ...elsewhere.drifted] }, evidence);
+  return [
+    ` The config of ${nodesOf(drifted)} differs from the cluster file in ${namesOf(drifted)}. If the fault began with that, run `,
+    { ...undo.command, role: 'conditional' },
+    `.${sideEffects(undo, traced)}`,
+  ];
+}
+
+function sideEffects({ alsoPruned }: Undo, { elsewhere: { drifted } }: Traced): string {
+  return [
+    drifted.length > 0 ? ` That run also undoes ${namesOf(drifted)}, for another problem.` : '',
+    alsoPruned ? ` \`--prune\` also removes ${alsoPruned}: add to the file what must stay.` : '',
+  ].join('');
+}
+
+function isApply(part: Parts[number]): part is RemedyCommand {
+  return typeof part !== 'string' && part.argv.join(' ') === 'ichor apply';
+}
+
+function namesOf(drifted: readonly Drift[]): string {
+  return listed(drifted.map((one) => `\`${settingName(one)}\``));
+}
+
+function nodesOf(drifted: readonly Drift[]): string {
+  return nodeNames([...new Set(drifted.map(({ node }) => node))]);
+}
+
+/** One key of the file may render several settings, and a named document is one thing. The first setting stands for them all. */
+function placesOf(written: readonly Written[]): string {
+  const isNamed = ({ document }: Written): boolean => document.includes('/');
+  const firsts = (all: readonly Written[], keyOf: (one: Written) => string): readonly Written[] =>
+    [...groupBy(all, keyOf).values()].map(([first]) => first);
+  const places = [...written.filter((one) => !isNamed(one)), ...firsts(written.filter(isNamed), ({ document }) => document)];
+  return listed(firsts(places, ({ where }) => where).map((one) => `\`${settingName(one)}\` (${one.where})`));
+}

@@ -1,0 +1,35 @@
+import { listed, hasForeignStaging } from '../../origin/undo.ts';
+import { settingName } from '../../origin/match.ts';
+import { driftOn, needsPrune } from '../../origin/trace.ts';
+import { conditional, type Remedy } from '../../remedy.ts';
+import type { Rule } from '../../rule.ts';
+import { onNodes } from '../../search.ts';
+
+const REMEDY: Remedy = [
+  'To discard it, run ',
+  conditional('ichor apply --prune --node NODE'),
+  '. To keep it, add its settings to the cluster file.',
+];
+
+export const configStaged: Rule = {
+  id: 'config-staged',
+  component: 'upkeep',
+  reads: ['observation'],
+  severity: 'warning',
+  title: 'Somebody has staged a config that the cluster file does not ask for',
+  why: 'Any reboot of the node applies it. Until then, Ichor sends the node no other config.',
+  settings: [],
+  remedy: REMEDY,
+  find: onNodes((node) => {
+    if (!hasForeignStaging(node)) return false;
+    const pruned = driftOn(node).flatMap((one) => (needsPrune(one) ? `\`${settingName(one)}\`` : []));
+    return {
+      evidence: (node.facts.config?.unwantedStored ?? []).map((one) =>
+        one.change === 'removed'
+          ? `it removes ${settingName(one)}`
+          : `it sets ${settingName(one)}${one.to === undefined ? '' : ` to ${one.to}`}`,
+      ),
+      ...(pruned.length > 0 && { remedy: [REMEDY, ` \`--prune\` also removes ${listed(pruned)}.`].flat() }),
+    };
+  }),
+};
