@@ -89,6 +89,7 @@ function findRoots(evidence: Evidence, rules: readonly Rule[]): Roots {
     if (known !== undefined) return known;
     const candidates = found
       .filter((other) => other.rule.component !== one.rule.component && explains(other, one))
+      .toSorted((left, right) => Number(restates(right, one)) - Number(restates(left, one)))
       .map(rootOf);
     // A boot or an active run explains only the faults that are normal at that time, not the consequences of those faults.
     const root = candidates.find(isError) ?? found.find((other) => isNormalIn(other, one)) ?? one;
@@ -140,9 +141,22 @@ function isFallback({ follows = [], component }: Rule): boolean {
 
 /** True if the fault `cause` can explain the fault `effect`. A warning never explains another fault. */
 function explains(cause: RuleDetection, effect: RuleDetection): boolean {
-  if (!isError(cause) || (effect.follows ?? effect.rule.follows)?.includes(cause.rule.component) !== true) return false;
-  if (cause.rule.component === effect.rule.component && isFallback(cause.rule)) return false;
-  return sharesNode(cause, effect);
+  const { component } = cause.rule;
+  if (!isError(cause) || !sharesNode(cause, effect)) return false;
+  if (restates(cause, effect) && effect.rule.follows?.includes(component) === true) return true;
+  if ((effect.follows ?? effect.rule.follows)?.includes(component) !== true) return false;
+  return !(component === effect.rule.component && isFallback(cause.rule)) && canProduce(cause, effect);
+}
+
+/** True if `effect` is the failed check that reports the same fault. */
+function restates(cause: RuleDetection, { rule, subject = '' }: RuleDetection): boolean {
+  return rule.component === 'health' && cause.rule.restates?.includes(subject) === true;
+}
+
+function canProduce(cause: RuleDetection, { rule, evidence, workloads: affected = [] }: RuleDetection): boolean {
+  const { produces = cause.rule.produces, workloads = [], isConfined } = cause;
+  if (produces?.some((name) => name === rule.id || name === rule.component) === false) return false;
+  return isConfined !== true || workloads.some((name) => [...affected, ...evidence].some((text) => text.includes(name)));
 }
 
 function sharesNode(cause: RuleDetection, effect: RuleDetection): boolean {

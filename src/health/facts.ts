@@ -8,9 +8,6 @@ import { ipsOf, isUp, logOf, namesOf, nodeAt, controlPlaneEvidence } from './sea
 import { provesQuorum } from '../observe/facts/node-state.ts';
 import { isNewer } from './newer-versions.ts';
 
-/** The name of a CNI's DaemonSet, or of one of its pods. */
-export const CNI_AGENT: RegExp = /(^|\/)(kube-flannel|cilium|calico-node|kube-router|antrea-agent)(-\w{5})?$/;
-
 export function vipHolders(evidence: Evidence): readonly string[] {
   return namesOf(evidence.nodes.filter((node) => ipsOf(node).includes(evidence.vip ?? '')));
 }

@@ -12,6 +12,7 @@ export const OVERDUE_MS = 25_000;
 export const SETTLING_MS = 60_000;
 
 export const DNS_SERVICE = 'kube-system/kube-dns';
+export const COREDNS = 'kube-system/coredns';
 
 /** True if a `NAMESPACE/NAME`, optionally preceded by a kind, is in a `*-system` namespace. */
 export function isSystem(name: string): boolean {
@@ -64,4 +65,9 @@ export function whyTroubled({ reason, messages }: TroubledPod): string {
 /** The API server's message without the name of the refused object. */
 export function refusalText(message: string): string {
   return clipText(message.replace(/^.*?(is forbidden|Internal error occurred): /, '').replaceAll(/\s+/g, ' '), 400);
+}
+
+/** A missing ServiceAccount may come from a start or a fault. A quota or a policy is somebody's decision. */
+export function isDecidedRefusal(message: string): boolean {
+  return !/service ?account/.test(message);
 }

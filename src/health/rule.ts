@@ -41,6 +41,9 @@ export const COMPONENTS = [
   'health',
 ] as const;
 
+/** The components that run in pods or need their network. A fault of pod traffic alone reaches no others. */
+export const POD_COMPONENTS: readonly Component[] = ['admission', 'aggregation', 'pod-traffic', 'workloads', 'services', 'lookups', 'deletions', 'health'];
+
 export type Component = (typeof COMPONENTS)[number];
 
 /**
@@ -86,6 +89,11 @@ export interface Rule {
    * specific rule for that component also finds an error.
    */
   readonly follows?: readonly Component[];
+  /**
+   * The only rules and components whose faults this one can produce. Absent if it takes its whole component down, and so can produce all that
+   * follows that.
+   */
+  readonly produces?: readonly string[];
   /** The evidence sources that the rule requires; it may use others too. Absent if the rule has no `find`. */
   readonly reads?: readonly Source[];
   /** Absent for an advisory rule, which fails no run and blocks no repair. */
@@ -139,7 +147,12 @@ export interface Detection {
   readonly normalDuring?: readonly Transition[];
   /** Those of the rule's `follows` that can produce this very evidence. */
   readonly follows?: readonly Component[];
+  /** The workloads that the fault is about, each as the start of its pods' `NAMESPACE/NAME`. */
+  readonly workloads?: readonly string[];
+  /** Nothing else depends on `workloads`, so the fault explains only faults that name one of them. */
+  readonly isConfined?: boolean;
   /** Replace those of the rule. */
+  readonly produces?: readonly string[];
   readonly settings?: readonly SettingPattern[];
   readonly objects?: ObjectPattern;
   /** The user's objects that are at fault, such as `ResourceQuota kube-system/small`. An inline manifest of the file may define them. */

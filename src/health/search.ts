@@ -3,11 +3,17 @@ import { optional } from '../base/record.ts';
 import { condenseMessage, removeEscapes, type NodeProblem } from '../observe/symptoms/problem.ts';
 import type { ServiceObservation } from '../observe/facts/observation.ts';
 import type { Evidence, NodeEvidence, TroubledPod } from './evidence.ts';
-import type { Finder, TextMatcher, Detection } from './rule.ts';
+import type { Component, Finder, TextMatcher, Detection } from './rule.ts';
+
+/** The name of a CNI's DaemonSet, or of one of its pods. */
+export const CNI_AGENT: RegExp = /(^|\/)(kube-flannel|cilium|calico-node|kube-router|antrea-agent)(-\w{5})?$/;
 
 /** A rule's result for one node. False, undefined or empty evidence means no fault. */
 type FinderResult = Omit<Detection, 'node'> | false | undefined;
 type NodeFinder = (node: NodeEvidence, evidence: Evidence, matches: TextMatcher) => FinderResult;
+
+/** For a fault that is a value in a config or an object. No other fault, boot or run produces that. */
+export const OWN_FAULT: Pick<Detection, 'follows' | 'normalDuring'> = { follows: [], normalDuring: [] };
 
 /** Runs `find` on every node in the cluster file. */
 export function onAnyNode(find: NodeFinder): Finder {
@@ -76,10 +82,16 @@ export function lastQuotedLines(lines: readonly string[], count = 2): readonly s
   return [...new Set(lines.map((line) => condenseMessage(removeEscapes(line))))].slice(-count);
 }
 
+/** The recent lines since the node's config last changed. An earlier line may be about a setting that is gone, and a lasting fault repeats. */
+export function logSinceChange(node: NodeEvidence, source: string): readonly string[] {
+  const { changedAt = 0 } = node.config ?? {};
+  return logOf(node, source, Math.min(RECENT_MS, (node.now ?? Infinity) - changedAt));
+}
+
 export function inLogs(...sources: readonly string[]): Finder {
   return onNodes((node, _, matches) => ({
     evidence: sources.flatMap((source) =>
-      lastQuotedLines(logOf(node, source).filter(matches), 1).map((line) => `${source}: ${line}`),
+      lastQuotedLines(logSinceChange(node, source).filter(matches), 1).map((line) => `${source}: ${line}`),
     ),
   }));
 }
@@ -125,6 +137,17 @@ function podsOf(evidence: Evidence): readonly TroubledPod[] {
   return (evidence.kubernetes?.pods ?? []).filter(({ node = '' }) => !down.has(nodeNamed(evidence, node)));
 }
 
+/** The agents and static pods on which every other pod depends. */
+const VITAL = /^kube-system\/kube-(apiserver|controller-manager|scheduler|proxy|vip)\b/;
+
+/** Confines a fault to the workloads of these pods or controllers. Their Services and webhooks begin with the same word. */
+export function confinedTo(names: readonly string[]): Pick<Detection, 'workloads' | 'isConfined'> {
+  return {
+    workloads: names.map((name) => /^[^/]*\/(kube-)?[^-]*/.exec(name)?.[0] ?? name),
+    isConfined: !names.some((name) => VITAL.test(name) || CNI_AGENT.test(name)),
+  };
+}
+
 /** Reports each pod for which `find` returns evidence. */
 export function onPods(find: (pod: TroubledPod, matches: TextMatcher) => readonly string[]): Finder {
   return (evidence, matches) =>
@@ -132,7 +155,7 @@ export function onPods(find: (pod: TroubledPod, matches: TextMatcher) => readonl
       const lines = lastQuotedLines(find(pod, matches), 1).map((line) => `pod ${pod.name}: ${line}`);
       return lines.length === 0
         ? []
-        : { ...optional('node', pod.node && nodeNamed(evidence, pod.node)), evidence: lines };
+        : { ...optional('node', pod.node && nodeNamed(evidence, pod.node)), ...confinedTo([pod.name]), evidence: lines };
     });
 }
 
@@ -145,25 +168,41 @@ export const inVolumes: Finder = onNodes(({ facts }, _, matches) =>
 export function ofVolumes(volumes: readonly { readonly id: string; readonly error?: string }[]): Omit<Detection, 'node'> {
   return {
     evidence: volumes.map(({ id, error = '' }) => `volume ${id}: ${condenseMessage(error)}`),
+    // Only pods wait for a user volume.
+    ...(volumes.every(({ id }) => id.startsWith('u-')) && { produces: ['volume-fails', 'pod-stuck', 'system-pod-crashes', 'health'] }),
     settings: volumes.map(({ id }) => (id.startsWith('u-') ? `UserVolumeConfig/${id.slice(2)}` : `VolumeConfig/${id}`)),
   };
 }
 
-/** Failed pulls of the installer, of services, of static pods and of other pods. */
-export function failedPulls(node: NodeEvidence, evidence: Evidence): readonly string[] {
-  const pods = podsOf(evidence).filter((pod) => nodeNamed(evidence, pod.node ?? '') === node.name);
-  return [
+/** The failed pulls that match: of the installer, of services, of static pods and of other pods. */
+export function failedPulls(
+  node: NodeEvidence,
+  evidence: Evidence,
+  matches: TextMatcher,
+  count?: number,
+): Omit<Detection, 'node'> {
+  const ofNode = [
     ...[node.facts.install?.failure ?? ''].filter((failure) => /pull/i.test(failure)),
     ...(node.problems ?? []).flatMap((problem) => (isPullFailure(problem) ? problem.message : [])),
-    ...pods.flatMap(({ messages }) =>
-      messages.filter((message) => /failed to (pull|resolve)/i.test(message)).slice(0, 1),
-    ),
-  ];
+  ].filter(matches);
+  const ofPods = podsOf(evidence).flatMap(({ name, node: own = '', messages }) => {
+    const message = messages.find((one) => /failed to (pull|resolve)/i.test(one));
+    return nodeNamed(evidence, own) === node.name && message !== undefined && matches(message) ? { name, message } : [];
+  });
+  return {
+    evidence: lastQuotedLines([...ofNode, ...ofPods.map(({ message }) => message)], count),
+    ...confinedTo(ofPods.map(({ name }) => name)),
+    ...(ofNode.length > 0 && { isConfined: false }),
+  };
 }
 
-export const inPulls: Finder = onAnyNode((node, evidence, matches) => ({
-  evidence: lastQuotedLines(failedPulls(node, evidence).filter(matches)),
-}));
+export const inPulls: Finder = onAnyNode((node, evidence, matches) => failedPulls(node, evidence, matches));
+
+/** What can make a node's call to a server fail with this error. A server that answers or refuses was found and reached. */
+export function possibleCausesOfDial(error: string): readonly Component[] {
+  if (error.includes('lookup ')) return ['link', 'gateway', 'dns'];
+  return /timeout|deadline|no route|unreachable/i.test(error) ? ['link', 'gateway'] : [];
+}
 
 /** Reports findings of `ichor plan` as faults, with the same wording. */
 export function inFindings(...rules: readonly string[]): Finder {

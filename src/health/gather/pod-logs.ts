@@ -3,11 +3,11 @@ import { readLog } from '../../observe/symptoms/problem.ts';
 import type { CallOptions, TalosNodeSession } from '../../talos-api/port.ts';
 import { textAt } from '../../talos/effective/accessors.ts';
 import type { LogLine } from '../evidence.ts';
-import { CNI_AGENT } from '../facts.ts';
 import type { ObjectReadings } from '../object-evidence.ts';
 import type { KubernetesSource } from './kubernetes.ts';
 import { withTimestamps } from './log-lines.ts';
 import { isActive, nameOf } from './object-fields.ts';
+import { CNI_AGENT } from '../search.ts';
 
 const TAIL_LINES = 30;
 

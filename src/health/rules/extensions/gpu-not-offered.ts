@@ -6,6 +6,7 @@ export const gpuNotOffered: Rule = {
   id: 'gpu-not-offered',
   component: 'workloads',
   follows: ['extensions', 'node'],
+  produces: ['pod-unschedulable', 'health'],
   reads: ['pods'],
   title: 'Pods are waiting for a GPU, but no node offers one',
   why: 'The driver is missing on the node, or the device plugin does not run there.',

@@ -1,5 +1,5 @@
 import type { Rule } from '../../rule.ts';
-import { lastQuotedLines, onAnyNode, failedPulls } from '../../search.ts';
+import { onAnyNode, failedPulls } from '../../search.ts';
 import { MIRRORS, IMAGES, WORKLOAD_OBJECTS } from '../settings.ts';
 
 export const imagePullFails: Rule = {
@@ -14,5 +14,5 @@ export const imagePullFails: Rule = {
   objects: { kinds: WORKLOAD_OBJECTS },
   remedy: "Check the image's name, `network.nameservers`, `network.gateway` and the mirrors.",
   texts: { talos: ['failed to pull image'] },
-  find: onAnyNode((node, evidence) => ({ evidence: lastQuotedLines(failedPulls(node, evidence)) })),
+  find: onAnyNode((node, evidence) => failedPulls(node, evidence, () => true)),
 };

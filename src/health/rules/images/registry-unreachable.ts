@@ -1,5 +1,5 @@
 import type { Rule } from '../../rule.ts';
-import { lastQuotedLines, onAnyNode, failedPulls } from '../../search.ts';
+import { onAnyNode, failedPulls, possibleCausesOfDial } from '../../search.ts';
 import { conditional } from '../../remedy.ts';
 import { ifQuoted, MIRRORS, HOST_ENTRIES, IMAGES, WORKLOAD_OBJECTS } from '../settings.ts';
 
@@ -20,11 +20,14 @@ export const registryUnreachable: Rule = {
   ],
   texts: { other: ['failed to do request … dial tcp', 'failed to do request … i/o timeout'] },
   find: onAnyNode((node, evidence, matches) => {
-    const failed = lastQuotedLines(failedPulls(node, evidence).filter(matches), 1);
+    const pulls = failedPulls(node, evidence, matches, 1);
+    const failed = pulls.evidence;
     const mirrors = node.config?.mirrors ?? [];
     const tried = mirrors.filter((url) => failed.some((line) => line.includes(url.replace(/^\w+:\/\/([^/]*).*/, '$1'))));
     return (
       failed.length > 0 && {
+        ...pulls,
+        follows: possibleCausesOfDial(failed.join(' ')),
         evidence: [...failed, ...(tried.length > 0 ? tried : mirrors).map((url) => `mirror in the config: ${url}`)],
       }
     );

@@ -7,6 +7,7 @@ const TAINT = 'node-role.kubernetes.io/control-plane';
 export const allNodesTainted: Rule = {
   id: 'all-nodes-tainted',
   component: 'node',
+  produces: ['pod-unschedulable', 'gpu-not-offered', 'health'],
   reads: ['observation', 'pods'],
   normalDuring: ['boot', 'run'],
   title: 'No node accepts ordinary pods',

@@ -1,6 +1,5 @@
 import type { Rule } from '../../rule.ts';
-import { CNI_AGENT } from '../../facts.ts';
-import { combineFinders, inPods, onPods } from '../../search.ts';
+import { combineFinders, inPods, onPods, CNI_AGENT } from '../../search.ts';
 import { whyTroubled } from '../../object-facts.ts';
 import { inspect } from '../../remedy.ts';
 import { POD_OBJECTS } from '../settings.ts';

@@ -1,6 +1,5 @@
 import type { Rule } from '../../rule.ts';
-import { CNI_AGENT } from '../../facts.ts';
-import { onNodes } from '../../search.ts';
+import { onNodes, CNI_AGENT } from '../../search.ts';
 import { conditional } from '../../remedy.ts';
 
 export const cniMissing: Rule = {

@@ -26,5 +26,9 @@ export const controlPlaneBadArgument: Rule = {
     ],
   },
   find: (evidence, matches) =>
-    inCrashes(/^kube-/)(evidence, matches).map((one) => ({ ...one, settings: staticPodSettings(one.evidence) })),
+    inCrashes(/^kube-/)(evidence, matches).map((one) => ({
+      ...one,
+      settings: staticPodSettings(one.evidence),
+      ...(!one.evidence.some((line) => line.startsWith('kube-apiserver')) && { produces: ['controllers', 'coredns-down', 'health'] }),
+    })),
 };

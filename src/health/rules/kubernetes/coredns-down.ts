@@ -1,7 +1,7 @@
 import type { Rule } from '../../rule.ts';
-import { namesOf, onCluster } from '../../search.ts';
+import { namesOf, onCluster, OWN_FAULT } from '../../search.ts';
 import { condenseMessage } from '../../../observe/symptoms/problem.ts';
-import { whyTroubled } from '../../object-facts.ts';
+import { whyTroubled, COREDNS, isDecidedRefusal } from '../../object-facts.ts';
 import { conditional, cure, inspect } from '../../remedy.ts';
 
 export const corednsDown: Rule = {
@@ -32,16 +32,21 @@ export const corednsDown: Rule = {
     if (dns?.ready !== 0) return false;
     const pods = (kubernetes?.pods ?? []).filter(({ name }) => name.startsWith('kube-system/coredns-'));
     const reasons = pods.map((pod) => `pod ${pod.name}: ${condenseMessage(whyTroubled(pod))}`);
-    return {
+    const refusal = kubernetes?.unreadyWorkloads?.find(({ name }) => name === COREDNS)?.why;
+    const found = {
       involves: namesOf(nodes),
-      evidence: [`0 of ${dns.desired} replicas are ready`, ...reasons],
-      ...(dns.desired === 0 && {
-        remedy: ['Run ', cure('kubectl -n kube-system scale deployment coredns --replicas=2'), '.'],
-      }),
-      ...(reasons.some((line) => /Corefile|plugin\/loop/.test(line)) && {
-        objects: { kinds: ['ConfigMap'], of: 'coredns' as const },
-        remedy: ['Correct the Corefile with ', conditional('kubectl -n kube-system edit configmap coredns'), '.'],
-      }),
+      workloads: [COREDNS],
+      evidence: [`0 of ${dns.desired} replicas are ready${refusal === undefined ? '' : `: ${refusal}`}`, ...reasons],
     };
+    if (dns.desired === 0)
+      return { ...found, ...OWN_FAULT, remedy: ['Run ', cure('kubectl -n kube-system scale deployment coredns --replicas=2'), '.'] };
+    if (reasons.some((line) => /Corefile|plugin\/loop/.test(line)))
+      return {
+        ...found,
+        ...OWN_FAULT,
+        objects: { kinds: ['ConfigMap'], of: 'coredns' },
+        remedy: ['Correct the Corefile with ', conditional('kubectl -n kube-system edit configmap coredns'), '.'],
+      };
+    return refusal !== undefined && isDecidedRefusal(refusal) ? { ...found, follows: ['admission'], normalDuring: [] } : found;
   }),
 };

@@ -10,6 +10,7 @@ export const corednsHostDns: Rule = {
   id: 'coredns-host-dns',
   component: 'cni',
   follows: ['dns'],
+  produces: ['system-pod-errors', 'upstream-dns-fails'],
   reads: ['system-workloads', 'objects'],
   title: "CoreDNS cannot reach the node's resolver",
   why: "Talos forwards cluster DNS to 169.254.116.108, which Cilium's BPF masquerading does not route.",

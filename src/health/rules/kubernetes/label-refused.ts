@@ -5,6 +5,7 @@ import { conditional } from '../../remedy.ts';
 export const labelRefused: Rule = {
   id: 'label-refused',
   component: 'node',
+  produces: ['pod-unschedulable'],
   reads: ['symptoms'],
   restates: ['no-diagnostics'],
   title: 'Kubernetes rejects a node label',

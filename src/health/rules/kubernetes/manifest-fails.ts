@@ -1,12 +1,13 @@
 import type { Component, Rule } from '../../rule.ts';
-import { lastQuotedLines, logOf, onNodes } from '../../search.ts';
+import { lastQuotedLines, logSinceChange, onNodes, possibleCausesOfDial } from '../../search.ts';
 import { conditional } from '../../remedy.ts';
 import { INLINE_MANIFESTS, EXTRA_MANIFESTS } from '../settings.ts';
 
 export const manifestFails: Rule = {
   id: 'manifest-fails',
   component: 'workloads',
-  follows: ['gateway', 'dns', 'etcd', 'control-plane', 'api'],
+  follows: ['link', 'gateway', 'dns', 'etcd', 'control-plane', 'api'],
+  produces: [],
   reads: ['logs'],
   title: 'Talos cannot fetch or apply one of its manifests',
   why: 'A URL in `extraManifests` is wrong or unreachable, or an inline manifest is invalid.',
@@ -20,10 +21,7 @@ export const manifestFails: Rule = {
     ],
   },
   find: onNodes((node, _, matches) => {
-    // Talos retries a manifest within a minute or so. A line from before the last change may be about one that is gone.
-    const { changedAt = 0 } = node.config ?? {};
-    const lines = node.logs?.['controller-runtime']?.filter(({ at }) => at === 0 || at >= changedAt) ?? [];
-    const failures = logOf({ ...node, logs: { own: lines } }, 'own').filter(matches);
+    const failures = logSinceChange(node, 'controller-runtime').filter(matches);
     return {
       evidence: lastQuotedLines(failures, 1).map((line) => `controller-runtime: ${line}`),
       ...(failures.at(-1)?.includes('error downloading') === true && { settings: EXTRA_MANIFESTS }),
@@ -32,8 +30,8 @@ export const manifestFails: Rule = {
   }),
 };
 
-/** A download needs only the network, and a server that has answered was reached. */
+/** A download needs only the network. */
 function possibleCauses(line: string): readonly Component[] {
   if (!line.includes('error downloading')) return ['etcd', 'control-plane', 'api'];
-  return line.includes('bad response code') ? [] : ['gateway', 'dns'];
+  return possibleCausesOfDial(line);
 }

@@ -5,6 +5,7 @@ import { conditional, cure } from '../../remedy.ts';
 export const nodeCordoned: Rule = {
   id: 'node-cordoned',
   component: 'node',
+  produces: ['pod-unschedulable', 'gpu-not-offered', 'coredns-down', 'no-cluster-dns', 'health'],
   reads: ['observation'],
   restates: ['nodes-schedulable'],
   title: 'The Node is cordoned',

@@ -1,6 +1,7 @@
 import { condenseMessage } from '../../../observe/symptoms/problem.ts';
 import type { Rule } from '../../rule.ts';
 import { conditional, type Remedy } from '../../remedy.ts';
+import { confinedTo } from '../../search.ts';
 
 export const podSecurity: Rule = {
   id: 'pod-security',
@@ -15,6 +16,7 @@ export const podSecurity: Rule = {
       .filter(({ message }) => matches(message))
       .map(({ object, message }) => ({
         evidence: [`${object}: ${condenseMessage(message.replace(/.*(?=violates)/, ''))}`],
+        ...confinedTo([object.replace(/^\S+ /, '')]),
         remedy: remedyFor(object.split(/[ /]/)[1] ?? 'NAME'),
       })),
 };

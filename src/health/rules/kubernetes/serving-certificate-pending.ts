@@ -6,6 +6,7 @@ import { kubeletArgs, kubeletConfig } from '../settings.ts';
 export const servingCertificatePending: Rule = {
   id: 'serving-certificate-pending',
   component: 'node',
+  produces: ['kubelet-unreachable'],
   reads: ['symptoms', 'system-workloads'],
   restates: ['no-diagnostics', 'certificates'],
   title: "The kubelet's serving certificate has not been approved",

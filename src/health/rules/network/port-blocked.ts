@@ -1,8 +1,10 @@
-import type { Rule } from '../../rule.ts';
+import { POD_COMPONENTS, type Rule } from '../../rule.ts';
 import { blockedInboundPorts, describeService } from '../../facts.ts';
 import { onNodes } from '../../search.ts';
 import { nodeNames } from '../../../base/node-names.ts';
 import { FIREWALL } from '../settings.ts';
+
+const KUBELET_PORT = 10_250;
 
 export const portBlocked: Rule = {
   id: 'port-blocked',
@@ -20,6 +22,8 @@ export const portBlocked: Rule = {
     const ports = [...new Set(blocked.map(({ port }) => port))].toSorted((left, right) => left - right);
     return {
       message: `${nodeNames([...new Set(blocked.map(({ from }) => from))])} cannot connect to port ${ports.map(describeService).join(', ')}`,
+      // Only the API server calls a kubelet. The same firewall may also drop the pods' tunnel.
+      ...(ports.every((port) => port === KUBELET_PORT) && { produces: ['kubelet-unreachable', ...POD_COMPONENTS] }),
       involves: blocked.map(({ from }) => from),
       evidence:
         blocked.length === 0

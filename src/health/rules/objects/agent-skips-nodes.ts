@@ -1,5 +1,4 @@
-import { CNI_AGENT } from '../../facts.ts';
-import { namesOf } from '../../search.ts';
+import { namesOf, CNI_AGENT } from '../../search.ts';
 import type { Rule } from '../../rule.ts';
 import { conditional } from '../../remedy.ts';
 

@@ -1,7 +1,7 @@
 import ipaddr from 'ipaddr.js';
 import { serviceNamed } from '../../object-facts.ts';
 import { ipsOf, namesOf, nodeAt, onCluster, controlPlaneEvidence } from '../../search.ts';
-import type { Rule } from '../../rule.ts';
+import { POD_COMPONENTS, type Rule } from '../../rule.ts';
 import { conditional } from '../../remedy.ts';
 import { apiServerArgs } from '../settings.ts';
 
@@ -9,6 +9,7 @@ export const apiAdvertisedWrongly: Rule = {
   id: 'api-advertised-wrongly',
   component: 'endpoint',
   follows: ['machine', 'link'],
+  produces: ['cni', ...POD_COMPONENTS],
   reads: ['objects', 'node-state'],
   normalDuring: ['boot'],
   title: 'An API server advertises an address that no node has',

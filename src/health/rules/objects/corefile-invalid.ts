@@ -6,6 +6,7 @@ import { conditional } from '../../remedy.ts';
 export const corefileInvalid: Rule = {
   id: 'corefile-invalid',
   component: 'services',
+  produces: ['pod-dns-fails', 'upstream-dns-fails'],
   reads: ['objects'],
   title: 'CoreDNS rejects its changed Corefile',
   why: 'Running pods keep the previous Corefile. Each new pod crashes.',

@@ -1,5 +1,5 @@
-import { DNS_SERVICE, nodesBehind, serviceNamed, whyNoEndpoint } from '../../object-facts.ts';
-import { onCluster } from '../../search.ts';
+import { DNS_SERVICE, nodesBehind, serviceNamed, whyNoEndpoint, COREDNS } from '../../object-facts.ts';
+import { onCluster, OWN_FAULT } from '../../search.ts';
 import type { Rule } from '../../rule.ts';
 import { conditional } from '../../remedy.ts';
 
@@ -21,7 +21,11 @@ export const dnsServiceBroken: Rule = {
     const service = serviceNamed(evidence, DNS_SERVICE);
     if (service === undefined) return false;
     const udp = service.ports.find(({ port }) => port === '53/UDP');
+    const hasPods = evidence.kubernetes?.workloads.some(({ name, ready }) => name === 'coredns' && ready > 0) === true;
+    const isMiswired = udp?.isDeclared !== true || (hasPods && service.podNodes.length === 0);
     return {
+      ...(isMiswired && OWN_FAULT),
+      workloads: [COREDNS],
       involves: nodesBehind(evidence, DNS_SERVICE),
       evidence: [
         whyNoEndpoint(evidence, DNS_SERVICE) ?? [],

@@ -7,6 +7,7 @@ export const kubeletUnreachable: Rule = {
   id: 'kubelet-unreachable',
   component: 'node',
   follows: ['machine', 'link', 'peers', 'runtime', 'kubelet', 'node'],
+  produces: [],
   reads: ['objects'],
   normalDuring: ['boot', 'run'],
   title: 'The API server cannot call the kubelet',

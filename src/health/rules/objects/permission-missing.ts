@@ -18,5 +18,8 @@ export const permissionMissing: Rule = {
     inspect('ichor talosctl CONTROL_PLANE -- get manifests -o yaml'),
     " shows the original. An API server restores Kubernetes' default roles when it restarts.",
   ],
-  find: onCluster(({ kubernetes }) => ({ evidence: kubernetes?.denials ?? [] })),
+  find: onCluster(({ kubernetes, missingObjects = [] }) => ({
+    evidence: kubernetes?.denials ?? [],
+    ...(!missingObjects.some(({ object }) => /^(Cluster)?Role/.test(object)) && { follows: [] }),
+  })),
 };

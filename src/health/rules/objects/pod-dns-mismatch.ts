@@ -7,8 +7,8 @@ import { kubeletArgs, kubeletConfig } from '../settings.ts';
 export const podDnsMismatch: Rule = {
   id: 'pod-dns-mismatch',
   component: 'services',
+  produces: ['pod-dns-fails', 'upstream-dns-fails'],
   reads: ['objects', 'connections', 'system-workloads'],
-  normalDuring: ['boot'],
   title: "The kubelet's DNS settings do not match the cluster's DNS",
   why: 'The kubelet writes a name server and a domain into each new pod. Names of Services resolve only if CoreDNS serves that domain at that address.',
   settings: [

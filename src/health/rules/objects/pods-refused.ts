@@ -1,6 +1,7 @@
-import { isSystem, refusalText } from '../../object-facts.ts';
+import { isSystem, refusalText, isDecidedRefusal } from '../../object-facts.ts';
 import type { Rule } from '../../rule.ts';
 import { deleteCommand } from '../../remedy.ts';
+import { confinedTo } from '../../search.ts';
 
 export const podsRefused: Rule = {
   id: 'pods-refused',
@@ -29,8 +30,6 @@ export const podsRefused: Rule = {
       // Ignore two harmless refusals: a policy may rightly reject the sample pod, and a full quota frees up when an existing pod is replaced.
       const isIntended = by === 'sample' || (by === 'dry-run' && /exceeded quota(?!.*limited: \S*=0\b)/.test(message));
       if (hasOwnRule || isIntended) return [];
-      // A missing ServiceAccount may come from a start or a fault. A quota or a policy is somebody's decision.
-      const isDecided = !message.includes('service account') && !message.includes('serviceaccount');
       const quota = /(?:exceeded|failed) quota: ([\w.-]+)/.exec(message)?.[1];
       const culprit = quota && `ResourceQuota ${object.split(/[ /]/)[1]}/${quota}`;
       return {
@@ -38,7 +37,8 @@ export const podsRefused: Rule = {
           culprits: [culprit],
           remedy: ['Raise the quota, or delete it with ', deleteCommand(culprit), '. The controller may take some minutes to try again.'],
         }),
-        ...(isDecided && { follows: [], normalDuring: [] }),
+        ...confinedTo([object.replace(/^\S+ /, '')]),
+        ...(isDecidedRefusal(message) && { follows: [], normalDuring: [] }),
         severity: by === 'controller' || isSystem(object) ? 'error' : 'warning',
         evidence: [`${object}${by === 'dry-run' ? ' (dry run)' : ''}: ${refusalText(message)}`],
       };

@@ -27,6 +27,7 @@ export const systemPodErrors: Rule = {
     'endpoint',
     'cni',
   ],
+  produces: ['pod-dns-fails', 'upstream-dns-fails', 'health'],
   reads: ['objects'],
   normalDuring: ['boot', 'run'],
   title: 'A system pod is running, but keeps logging errors',

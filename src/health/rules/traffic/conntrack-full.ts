@@ -1,4 +1,4 @@
-import { lastQuotedLines, logOf, onNodes } from '../../search.ts';
+import { lastQuotedLines, logSinceChange, onNodes } from '../../search.ts';
 import type { Rule } from '../../rule.ts';
 import { conditional } from '../../remedy.ts';
 import { sysctls } from '../settings.ts';
@@ -21,7 +21,7 @@ export const conntrackFull: Rule = {
     return {
       evidence: [
         ...(max > 0 && count > 0.95 * max ? [`it has ${count} of ${max} entries`] : []),
-        ...lastQuotedLines(logOf(node, 'kernel').filter(matches), 1),
+        ...lastQuotedLines(logSinceChange(node, 'kernel').filter(matches), 1),
       ],
     };
   }),

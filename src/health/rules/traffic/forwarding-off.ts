@@ -1,14 +1,14 @@
 import { hasActiveWorkload } from '../../object-facts.ts';
 import { onNodes } from '../../search.ts';
-import type { Rule } from '../../rule.ts';
+import { POD_COMPONENTS, type Rule } from '../../rule.ts';
 import { conditional } from '../../remedy.ts';
 import { sysctls } from '../settings.ts';
 
 export const forwardingOff: Rule = {
   id: 'forwarding-off',
   component: 'cni',
+  produces: POD_COMPONENTS,
   reads: ['connections', 'system-workloads'],
-  normalDuring: ['boot'],
   title: 'A kernel setting that pod traffic needs is off',
   why: 'Without `ip_forward`, pod traffic cannot leave the node. Without `bridge-nf-call-iptables`, a Service fails whenever it picks a pod on the same node.',
   settings: sysctls('net.ipv4.ip_forward', 'net.ipv4.conf.all.forwarding', 'net.bridge.bridge-nf-call-iptables'),

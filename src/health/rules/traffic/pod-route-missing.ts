@@ -1,12 +1,13 @@
 import { placementOf, hasActiveWorkload, STARTING_MS } from '../../object-facts.ts';
 import { ipsOf, isUp, namesOf, onNodes } from '../../search.ts';
-import type { Rule } from '../../rule.ts';
+import { POD_COMPONENTS, type Rule } from '../../rule.ts';
 import { ifQuoted, linkSettings } from '../settings.ts';
 
 export const podRouteMissing: Rule = {
   id: 'pod-route-missing',
   component: 'cni',
   follows: ['machine', 'link', 'kubelet', 'manifests', 'permissions'],
+  produces: POD_COMPONENTS,
   reads: ['connections', 'node-state', 'objects', 'system-workloads'],
   normalDuring: ['boot', 'run'],
   title: "The node has no working route to another node's pods",
