@@ -27,6 +27,8 @@ export interface ObjectReadings {
   readonly dnsZones: readonly string[];
   /** The last errors of kube-proxy, CoreDNS and the CNI's agents. */
   readonly podLogs: readonly { readonly pod: string; readonly node: string; readonly lines: readonly LogLine[] }[];
+  /** Each API server's last failure to reach an OIDC issuer. */
+  readonly issuerErrors: readonly (LogLine & { readonly node: string })[];
 }
 
 export interface ServiceEvidence {

@@ -71,3 +71,6 @@ export function refusalText(message: string): string {
 export function isDecidedRefusal(message: string): boolean {
   return !/service ?account/.test(message);
 }
+
+/** The API server logs this every ten seconds until it has reached the issuer, and stays ready meanwhile (k8s.io/apiserver, oidc/oidc.go). */
+export const OIDC_FAILURE = 'oidc authenticator: initializing plugin';

@@ -51,6 +51,14 @@ const FAULTS = {
     patch: 'apiVersion: v1alpha1\nkind: ResolverConfig\nnameservers:\n  - address: 10.0.4.53',
     symptom: node({ dnsError: 'i/o timeout', resolvers: { servers: ['10.0.4.53'], layer: 'configuration' } }, 'cp-1'),
   },
+  'system-pod-errors': {
+    on: 'cp-1',
+    patch: 'cluster:\n  apiServer:\n    extraArgs:\n      oidc-client-id: kubernetes\n      oidc-issuer-url: https://id.test/realms/a',
+    symptom: (evidence) => {
+      const text = 'oidc authenticator: initializing plugin: Get "https://id.test/realms/a/.well-known/openid-configuration": connection refused';
+      evidence.kubernetes.issuerErrors = [{ node: 'cp-1', at: evidence.at + 10_000, text }];
+    },
+  },
 } as const satisfies Record<string, Fault>;
 
 type Name = keyof typeof FAULTS;
@@ -121,6 +129,7 @@ const ROWS: readonly (readonly [Name, string])[] = [
   ['etcd-bad-argument', ' --confirm reboot:cp-1'],
   ['forwarding-off', ''],
   ['pod-dns-mismatch', ''],
+  ['system-pod-errors', ''],
   ['manifest-fails', ' --confirm sync:manifests'],
   ['dns-fails', ' --confirm interrupt:cp-1'],
 ];

@@ -6,8 +6,9 @@ import type { LogLine } from '../evidence.ts';
 import type { ObjectReadings } from '../object-evidence.ts';
 import type { KubernetesSource } from './kubernetes.ts';
 import { withTimestamps } from './log-lines.ts';
-import { isActive, nameOf } from './object-fields.ts';
+import { isActive, nameOf, startedAt } from './object-fields.ts';
 import { CNI_AGENT } from '../search.ts';
+import { OIDC_FAILURE } from '../object-facts.ts';
 
 const TAIL_LINES = 30;
 
@@ -56,4 +57,17 @@ export async function readPodLogs({ list, podLog }: KubernetesSource): Promise<P
       lines: (await podLog(node, pod)).filter(({ text }) => /error|fail|Reloading complete/i.test(text)),
     }));
   return { podLogs: (await Promise.all(logs)).filter(({ lines }) => lines.length > 0) };
+}
+
+/** Reads the API servers' failures to reach an OIDC issuer. The lines of a replaced container are left out. */
+export async function readIssuerErrors({ list, podLog }: KubernetesSource): Promise<Partial<ObjectReadings>> {
+  const logs = (await list('pods'))
+    .filter((pod) => isActive(pod) && nameOf(pod).startsWith('kube-system/kube-apiserver-'))
+    .map(async (pod) => {
+      const node = textAt(pod, 'spec', 'nodeName') ?? '';
+      const lines = await podLog(node, nameOf(pod));
+      const last = lines.findLast(({ at, text }) => at >= startedAt(pod) && text.includes(OIDC_FAILURE));
+      return last === undefined ? [] : [{ node, ...last }];
+    });
+  return { issuerErrors: (await Promise.all(logs)).flat() };
 }

@@ -1,8 +1,10 @@
 import { condenseMessage } from '../../../observe/symptoms/problem.ts';
-import { SETTLING_MS } from '../../object-facts.ts';
-import { namesOf, nodeNamed, controlPlaneEvidence } from '../../search.ts';
-import type { Rule } from '../../rule.ts';
-import { POD_OBJECTS } from '../settings.ts';
+import { SETTLING_MS, OIDC_FAILURE } from '../../object-facts.ts';
+import { namesOf, nodeNamed, controlPlaneEvidence, combineFinders, possibleCausesOfDial } from '../../search.ts';
+import type { Detection, Rule } from '../../rule.ts';
+import { POD_OBJECTS, apiServerArgs } from '../settings.ts';
+import type { Evidence } from '../../evidence.ts';
+import { conditional } from '../../remedy.ts';
 
 const FAILURE =
   /failed to (list|watch|retrieve node)|sync failed|failed to execute iptables|plugin\/errors(?!.*HINFO).*(timeout|refused|unreachable|no route)/i;
@@ -31,11 +33,15 @@ export const systemPodErrors: Rule = {
   reads: ['objects'],
   normalDuring: ['boot', 'run'],
   title: 'A system pod is running, but keeps logging errors',
-  why: "kube-proxy, CoreDNS and a CNI's agent stay ready when they lose the API server or their upstream resolver, or cannot program the kernel.",
+  why: "kube-proxy, CoreDNS and a CNI's agent stay ready when they lose the API server or their upstream resolver, or cannot program the kernel. So does an API server without its OIDC issuer.",
   objects: { kinds: POD_OBJECTS },
   remedy: "The log line names what fails. Check recent changes to the pod's ConfigMap and arguments.",
-  find: (evidence) =>
-    (evidence.kubernetes?.podLogs ?? []).flatMap(({ pod, node: name, lines }) => {
+  texts: { apiserver: [OIDC_FAILURE] },
+  find: combineFinders(inNetworkPods, inApiServers),
+};
+
+function inNetworkPods(evidence: Evidence): readonly Detection[] {
+  return (evidence.kubernetes?.podLogs ?? []).flatMap(({ pod, node: name, lines }) => {
       const node = nodeNamed(evidence, name);
       const now = evidence.nodes.find((one) => one.name === node)?.now ?? evidence.at;
       const withinMs = Math.min(RECENT_MS, (evidence.kubernetes?.settledMs ?? 0) - SETTLING_MS);
@@ -49,5 +55,30 @@ export const systemPodErrors: Rule = {
         severity: last.text.includes('plugin/errors') ? 'warning' : 'error',
         evidence: [`pod ${pod}: ${condenseMessage(last.text)}`],
       };
-    }),
-};
+    });
+}
+
+/** An attempt may take its whole timeout of 30 seconds, and the next one starts ten seconds later. */
+const ISSUER_RETRY_MS = 45_000;
+
+function inApiServers(evidence: Evidence): readonly Detection[] {
+  return (evidence.kubernetes?.issuerErrors ?? []).flatMap(({ node: name, at, text }): readonly Detection[] => {
+    const node = nodeNamed(evidence, name);
+    const now = evidence.nodes.find((one) => one.name === node)?.now ?? evidence.at;
+    if (now - at > ISSUER_RETRY_MS) return [];
+    return [{
+      node,
+      subject: 'oidc',
+      message: 'The API server cannot use its OIDC issuer, so no OIDC login works',
+      evidence: [`kube-apiserver: ${condenseMessage(text)}`],
+      follows: possibleCausesOfDial(text),
+      produces: [],
+      normalDuring: ['boot'],
+      settings: [
+        ...apiServerArgs('oidc-issuer-url', 'oidc-ca-file', 'authentication-config'),
+        'KubeAuthenticationConfig.configuration.jwt.issuer',
+      ],
+      remedy: ['Make the issuer reachable from the control planes, or correct its URL or CA and run ', conditional('ichor apply'), '.'],
+    }];
+  });
+}

@@ -1,0 +1,22 @@
+import { expect, test } from 'vitest';
+import { evidenceWith, kube, NOW } from '../../../test/support/doctor-evidence.ts';
+import { diagnose } from '../diagnose.ts';
+import { readIssuerErrors } from './pod-logs.ts';
+
+const LINE =
+  'E0601 12:00:00.000000       1 oidc.go:433] oidc authenticator: initializing plugin: Get "https://id.test/.well-known/openid-configuration": dial tcp 10.0.4.9:443: connect: connection refused';
+
+test.each([
+  ['a running API server', 5, 600, true],
+  ['an API server that has reached it since', 60, 600, false],
+  ['a replaced API server', 20, 10, false],
+])('whether an unreachable issuer in the log of %s is a fault', async (...[, lineAgeS, podAgeS, isFault]) => {
+  const creationTimestamp = new Date(NOW - podAgeS * 1_000).toISOString();
+  const pod = { metadata: { namespace: 'kube-system', name: 'kube-apiserver-cp-1', creationTimestamp }, spec: { nodeName: 'cp-1' } };
+  const source = { list: async () => [pod], podLog: async () => [{ at: NOW - lineAgeS * 1_000, text: LINE }] };
+
+  const causes = diagnose(evidenceWith(kube(await readIssuerErrors(source as never))));
+
+  const expected = { nodes: ['cp-1'], evidence: [expect.stringContaining('https://id.test/')], severity: 'error' };
+  expect(causes).toMatchObject(isFault ? [expected] : []);
+});
