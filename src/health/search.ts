@@ -4,6 +4,7 @@ import { condenseMessage, removeEscapes, type NodeProblem } from '../observe/sym
 import type { ServiceObservation } from '../observe/facts/observation.ts';
 import type { Evidence, NodeEvidence, TroubledPod } from './evidence.ts';
 import type { Component, Finder, TextMatcher, Detection } from './rule.ts';
+import type { Remedy } from './remedy.ts';
 
 /** The name of a CNI's DaemonSet, or of one of its pods. */
 export const CNI_AGENT: RegExp = /(^|\/)(kube-flannel|cilium|calico-node|kube-router|antrea-agent)(-\w{5})?$/;
@@ -148,15 +149,22 @@ export function confinedTo(names: readonly string[]): Pick<Detection, 'workloads
   };
 }
 
+type PodFinder = (pod: TroubledPod, matches: TextMatcher) => readonly string[];
+
 /** Reports each pod for which `find` returns evidence. */
-export function onPods(find: (pod: TroubledPod, matches: TextMatcher) => readonly string[]): Finder {
+export function onPods(find: PodFinder, more?: (pod: TroubledPod) => Partial<Detection>): Finder {
   return (evidence, matches) =>
     podsOf(evidence).flatMap((pod) => {
       const lines = lastQuotedLines(find(pod, matches), 1).map((line) => `pod ${pod.name}: ${line}`);
       return lines.length === 0
         ? []
-        : { ...optional('node', pod.node && nodeNamed(evidence, pod.node)), ...confinedTo([pod.name]), evidence: lines };
+        : { ...optional('node', pod.node && nodeNamed(evidence, pod.node)), ...confinedTo([pod.name]), ...more?.(pod), evidence: lines };
     });
+}
+
+/** As `onPods`, with a remedy that names the pod. */
+export function onPodsWith(remedyFor: (namespace: string, pod: string) => Remedy, find: PodFinder): Finder {
+  return onPods(find, ({ name }) => ({ remedy: remedyFor(name.replace(/\/.*/, ''), name.replace(/.*\//, '')) }));
 }
 
 export const inPods: Finder = onPods(({ messages }, matches) => messages.filter(matches));

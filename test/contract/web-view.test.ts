@@ -321,12 +321,14 @@ test('an alert has its start, and stays in the list when it has ended', async ()
   fleet.simulation('home').power('node-0', 'off');
   await fleet.clock.pass(1_400_000);
   const [during, cluster] = [await view.json('clusters/home/alerts'), await view.json('clusters/home')];
+  const doctor = await view.json('clusters/home/doctor');
   fleet.simulation('home').power('node-0', 'on');
   await fleet.clock.pass(700_000);
 
   const [{ since }] = during.alerts;
   expect(during.alerts[0]).toMatchObject({ name: 'ClusterUnreachable', word: 'critical', mayBeOlder: false });
   expect(since).toBeGreaterThan(offAt);
+  expect(doctor.causes[0].remedy).toContain(`\`ichor runbook node-0 -f ${HOME}\``);
   expect(cluster.nodes).toMatchObject([{ address: '10.20.0.10', macs: ['00:23:24:00:00:0a'] }]);
   expect((await view.json('clusters/home/alerts')).alerts).toContainEqual(
     expect.objectContaining({ since, word: 'resolved' }),

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { withClusterNamed } from './cluster-commands.ts';
+import { withClusterNamed, commandFor } from './cluster-commands.ts';
+import { RULES } from '../../health/rules/all.ts';
 
 test.each([
   ['Run `ichor apply`.', undefined, 'Run `ichor apply`.'],
@@ -20,4 +21,15 @@ test.each([
 ])('%j with the file %s is %j, also the second time', (text, file, named) => {
   expect(withClusterNamed(text, file)).toBe(named);
   expect(withClusterNamed(named, file)).toBe(named);
+});
+
+test('no rule prints a command that depends on a current context, except for a node without a config', () => {
+  const commands = RULES.flatMap(({ remedy }) => remedy).flatMap((part) => (typeof part === 'object' ? [part.argv] : []));
+
+  const unbound = commands.filter((argv) => {
+    const line = commandFor(argv.join(' '), 'b.yaml');
+    return !line.startsWith('ichor ') && !argv.includes('--insecure');
+  });
+
+  expect(unbound).toEqual([]);
 });

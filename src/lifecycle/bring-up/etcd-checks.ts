@@ -26,7 +26,7 @@ function alarmFindings(observation: Observation): readonly Finding[] {
 
 function memberFindings(cluster: Cluster, observation: Observation): readonly Finding[] {
   const clusters = separateEtcds(observation);
-  if (clusters.length > 0) return [separateClustersFinding(clusters, observation)];
+  if (clusters.length > 0) return [separateClustersFinding(cluster, clusters, observation)];
   const planes = controlPlanes(cluster).flatMap((node): readonly ObservedControlPlane[] => {
     const seen = nodeIn(observation, node.name);
     return seen === undefined ? [] : [{ node, seen }];
@@ -40,7 +40,7 @@ function memberFindings(cluster: Cluster, observation: Observation): readonly Fi
       ? silent.filter(({ seen }) => hasStopped(seen)).map(removedMemberFinding)
       : [];
   // No advice is needed if a majority has its data and is still starting.
-  if (empty.length * 2 >= planes.length) return silent.map((plane) => loneSurvivorFinding(plane, empty));
+  if (empty.length * 2 >= planes.length) return silent.map((plane) => loneSurvivorFinding(cluster, plane, empty));
   const running = silent.filter(({ seen }) => valueOf(seen.facts.etcd)?.service === 'Running');
   const hint = lostQuorumHint(running.length, planes.length);
   return silent.filter(({ seen }) => hasLostLeader(seen)).map((plane) => leaderlessFinding(plane, hint));
@@ -80,14 +80,15 @@ export function etcdVolumes({ facts }: NodeObservation): readonly string[] {
   return own ? ['EPHEMERAL', 'ETCD'] : ['EPHEMERAL'];
 }
 
-function resetCommand(seen: NodeObservation): string {
+/** `ichor talosctl` refuses a reset. `ichor talosconfig` gives the context the cluster's name. */
+function resetCommand({ name }: Cluster, seen: NodeObservation): string {
   const address = 'address' in seen.reached ? seen.reached.address : seen.node;
-  return `talosctl -n ${shellWord(address)} reset --system-labels-to-wipe ${etcdVolumes(seen).join(',')} --graceful=false --reboot`;
+  return `talosctl -n ${shellWord(address)} reset --system-labels-to-wipe ${etcdVolumes(seen).join(',')} --graceful=false --reboot --context ${shellWord(name)}`;
 }
 
 const RECOVERY_HINT = '`ichor backup` saves what is left, and `ichor restore FILE` starts etcd from it.';
 
-function loneSurvivorFinding({ node, seen }: ObservedControlPlane, empty: readonly ObservedControlPlane[]): Finding {
+function loneSurvivorFinding(cluster: Cluster, { node, seen }: ObservedControlPlane, empty: readonly ObservedControlPlane[]): Finding {
   const others = empty.map((plane) => plane.node.name).join(', ');
   return findingAboutNode(node, {
     ...byRule('etcd-kept-alone'),
@@ -95,7 +96,7 @@ function loneSurvivorFinding({ node, seen }: ObservedControlPlane, empty: readon
     hint: [
       `If etcd is still starting, wait. If ${others} ${plural(empty.length, 'was a member and was', 'were members and were')} wiped, etcd has permanently lost quorum.`,
       RECOVERY_HINT,
-      `To start with an empty cluster instead, wipe this one as well: \`${resetCommand(seen)}\`, then run \`ichor apply\`.`,
+      `To start with an empty cluster instead, wipe this one as well: \`${resetCommand(cluster, seen)}\`, then run \`ichor apply\`.`,
     ].join(' '),
   });
 }
@@ -108,12 +109,12 @@ function leaderlessFinding({ node }: ObservedControlPlane, hint: string): Findin
   });
 }
 
-function separateClustersFinding(clusters: readonly SeparateEtcd[], observation: Observation): Finding {
+function separateClustersFinding(file: Cluster, clusters: readonly SeparateEtcd[], observation: Observation): Finding {
   const inUse = clusterInUse(clusters);
   const commandsFor = ({ nodes }: SeparateEtcd): string =>
     nodes
       .flatMap((name) => nodeIn(observation, name) ?? [])
-      .map((seen) => `\`${resetCommand(seen)}\``)
+      .map((seen) => `\`${resetCommand(file, seen)}\``)
       .join(', ');
   const others = clusters.filter((cluster) => cluster !== inUse);
   const advice =

@@ -13,6 +13,7 @@ import { documentsOf } from '../../talos/effective/documents.ts';
 import { etcdOf } from '../../talos/effective/effective-config.ts';
 import type { Draft } from '../core/step/draft.ts';
 import { upgrade } from './steps/upgrade.ts';
+import { shellWord } from '../../base/shell-word.ts';
 
 const NEWER = '1.14';
 
@@ -31,7 +32,7 @@ export function etcdRollbackFindings(
   const isNewer = (version: string | undefined): boolean => version !== undefined && isAtLeastMinor(version, NEWER);
   if (planes.every(({ now }) => isNewer(now)) || !planes.every(({ afterwards }) => isNewer(afterwards))) return [];
   const isAlone = planes.length === 1;
-  const reopen = '`talosctl etcd downgrade enable 3.6`';
+  const reopen = `\`ichor talosctl ${shellWord(controlPlanes(cluster)[0]?.name ?? 'NODE')} -- etcd downgrade enable 3.6\``;
   return [
     {
       ...byRule('etcd-no-way-back'),

@@ -23,7 +23,7 @@ export function machineFindings(node: NodeSpec, observed: NodeObservation): read
     findingAboutNode(node, {
       ...byRule('vm-snapshot'),
       message: `${node.name}: its virtual machine has the snapshot ${machine.snapshot}: a rollback to it would bring old etcd data back`,
-      hint: 'Remove the snapshot in Proxmox. To back up etcd, use `talosctl etcd snapshot`.',
+      hint: 'Remove the snapshot in Proxmox. To back up etcd, use `ichor backup`.',
     }),
   ];
 }

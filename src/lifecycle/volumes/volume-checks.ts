@@ -222,7 +222,7 @@ function chosenDiskFindings(
     {
       ...byRule('volume-disk-foreign'),
       message: `${what} would be created on ${taken.devPath}, which holds ${taken.foreign.join(', ')}`,
-      hint: `Talos does not create a volume over other data. To erase that data, run \`talosctl wipe disk ${shellWord(taken.name)} --insecure\`.`,
+      hint: `Talos does not create a volume over other data. To erase that data, run \`talosctl wipe disk ${shellWord(taken.name)} --insecure -n ADDRESS\`.`,
     },
   ];
 }

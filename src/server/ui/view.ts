@@ -10,6 +10,7 @@ import { ViewApi, type ViewSources } from './answers.ts';
 import { errorNote } from './cluster-view.ts';
 import { guardRequests, requireToken, type Access } from './guard.ts';
 import { embeddedFile } from '../../base/executable.ts';
+import { withClusterNamed } from '../../app/views/cluster-commands.ts';
 
 /** The only static files that are served. tools/build-ui.js puts them beside the program. */
 const FILES = {
@@ -47,10 +48,12 @@ export const ROUTES: Readonly<Record<string, Route>> = {
 /** The access guard does not apply to routes that were registered earlier, such as `/metrics`. */
 export function mountView(app: Hono, access: Access, sources: ViewSources): void {
   const answers = new ViewApi(sources);
-  const send = async (context: Context, answer: () => unknown): Promise<Response> => {
+  const send = async (context: Context, answer: () => unknown, file?: string): Promise<Response> => {
     const [status, shown] = sources.redactor.redactJson(await outcomeOf(answer));
     // The page renders text safely, but bidirectional control characters still need escaping.
-    const body = JSON.stringify(shown, (_, one: unknown) => (typeof one === 'string' ? withEscapes(one) : one));
+    const body = JSON.stringify(shown, (_, one: unknown) => 
+      typeof one === 'string' ? withEscapes(file === undefined ? one : withClusterNamed(one, file)) : one,
+    );
     const etag = `"${createHash('sha256').update(body).digest('base64url')}"`;
     const headers = { etag, 'ichor-time': String(Math.round(sources.environment.clock.now())) };
     if (status === 200 && context.req.header('if-none-match')?.endsWith(etag)) return context.body(null, 304, headers);
@@ -59,9 +62,12 @@ export function mountView(app: Hono, access: Access, sources: ViewSources): void
   app.use(guardRequests(access));
   app.use('/api/*', requireToken(access));
   for (const [path, route] of Object.entries(ROUTES))
-    app.get(`/api/${path}`, (context) =>
-      send(context, () => route(answers, { cluster: '', id: '', ...context.req.param() }, context.req.query())),
-    );
+    app.get(`/api/${path}`, (context) => {
+      const names = { cluster: '', id: '', ...context.req.param() };
+      // Logs and configs are shown as they are.
+      const file = /\/(logs|config)$/.test(path) ? undefined : sources.watch.state(names.cluster)?.file;
+      return send(context, () => route(answers, names, context.req.query()), file);
+    });
   for (const [path, [name, type]] of Object.entries(FILES))
     app.get(path, async (context) => {
       const text =

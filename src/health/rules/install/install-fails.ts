@@ -14,7 +14,7 @@ export const installFails: Rule = {
     'Fix the error that the installer reports, and run ',
     conditional('ichor apply'),
     ' again. ',
-    conditional('talosctl wipe disk --insecure'),
+    conditional('talosctl wipe disk DISK --insecure -n ADDRESS'),
     ' removes old signatures.',
   ],
   texts: { other: ['is not empty, skipping install', 'failed to lock blockdevice'] },

@@ -1,7 +1,7 @@
 import type { Rule } from '../../rule.ts';
-import { combineFinders, inPods, onPods, CNI_AGENT } from '../../search.ts';
+import { combineFinders, onPodsWith, CNI_AGENT } from '../../search.ts';
 import { whyTroubled } from '../../object-facts.ts';
-import { inspect } from '../../remedy.ts';
+import { inspect, type Remedy } from '../../remedy.ts';
 import { POD_OBJECTS } from '../settings.ts';
 
 export const cniFails: Rule = {
@@ -25,10 +25,16 @@ export const cniFails: Rule = {
   title: 'The pod network does not work on the node',
   why: "The CNI's agent there is not ready, so new pods get no network. Existing pods may keep working.",
   objects: { kinds: POD_OBJECTS, of: 'cni' },
-  remedy: ["Read the agent's log with ", inspect('kubectl logs'), '. If its version has just changed, roll it back.'],
+  remedy: remedyFor('NAMESPACE', 'POD'),
   texts: { containerd: ['failed to setup network for sandbox'] },
   find: combineFinders(
-    onPods((pod) => (CNI_AGENT.test(pod.name) ? [whyTroubled(pod)] : [])),
-    inPods,
+    onPodsWith(remedyFor, (pod) => (CNI_AGENT.test(pod.name) ? [whyTroubled(pod)] : [])),
+    onPodsWith(remedyFor, ({ messages }, matches) => messages.filter(matches)),
   ),
 };
+
+function remedyFor(namespace: string, pod: string): Remedy {
+  if (!CNI_AGENT.test(pod) && pod !== 'POD')
+    return [inspect('kubectl -n', namespace, 'describe', 'pod', pod), " shows the CNI's error. If its version has just changed, roll it back."];
+  return ["Read the agent's log with ", inspect('kubectl -n', namespace, 'logs', pod), '. If its version has just changed, roll it back.'];
+}

@@ -1,7 +1,7 @@
 import type { Rule } from '../../rule.ts';
-import { onPods } from '../../search.ts';
+import { onPodsWith } from '../../search.ts';
 import { whyTroubled } from '../../object-facts.ts';
-import { inspect } from '../../remedy.ts';
+import { inspect, type Remedy } from '../../remedy.ts';
 import { POD_OBJECTS } from '../settings.ts';
 
 /** Matches pods in `*-system` namespaces, except the control plane's static pods, which have their own rules. */
@@ -31,8 +31,12 @@ export const systemPodCrashes: Rule = {
   title: 'A system pod keeps crashing',
   why: 'The end of its log usually names the reason.',
   objects: { kinds: POD_OBJECTS },
-  remedy: [inspect('kubectl logs --previous'), ' shows the log of the crashed container.'],
-  find: onPods((pod) =>
+  remedy: remedyFor('NAMESPACE', 'POD'),
+  find: onPodsWith(remedyFor, (pod) =>
     SYSTEM_POD.test(pod.name) && /^(CrashLoopBackOff|Error)$/.test(pod.reason) ? [whyTroubled(pod)] : [],
   ),
 };
+
+function remedyFor(namespace: string, pod: string): Remedy {
+  return [inspect('kubectl -n', namespace, 'logs', '--previous', pod), ' shows the log of the crashed container.'];
+}

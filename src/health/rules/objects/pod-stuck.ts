@@ -1,7 +1,7 @@
 import { isSystem, OVERDUE_MS, STARTING_MS, whyTroubled } from '../../object-facts.ts';
-import { onPods } from '../../search.ts';
+import { onPodsWith } from '../../search.ts';
 import type { Rule } from '../../rule.ts';
-import { inspect } from '../../remedy.ts';
+import { inspect, type Remedy } from '../../remedy.ts';
 import { POD_OBJECTS } from '../settings.ts';
 
 const NOT_CREATED =
@@ -37,8 +37,8 @@ export const podStuck: Rule = {
   title: 'A pod does not start, or a system pod does not become ready',
   why: 'The pod is missing a volume, a ConfigMap, a sandbox or the like, or its readiness probe fails.',
   objects: { kinds: POD_OBJECTS },
-  remedy: [inspect('kubectl describe pod'), " shows the pod's events."],
-  find: onPods((pod) => {
+  remedy: remedyFor('NAMESPACE', 'POD'),
+  find: onPodsWith(remedyFor, (pod) => {
     const { name, reason, messages, unreadyMs = 0 } = pod;
     const isStuck = NOT_CREATED.test(reason) || (isSystem(name) && reason === 'Running');
     // Give application pods more time than system pods, since a volume may take a minute to move to another node.
@@ -50,3 +50,7 @@ export const podStuck: Rule = {
       : [];
   }),
 };
+
+function remedyFor(namespace: string, pod: string): Remedy {
+  return [inspect('kubectl -n', namespace, 'describe', 'pod', pod), " shows the pod's events."];
+}

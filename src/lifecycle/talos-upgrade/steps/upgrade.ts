@@ -445,7 +445,7 @@ function outcomeForUpgradeError(reason: unknown, node: string, installer: string
   if (isTalosError(reason, 'unimplemented')) {
     throw new IchorError('unsupported', `${node} does not support this call: ${text}`, {
       cause: reason,
-      hint: `Upgrade with \`talosctl upgrade --image ${shellWord(installer)}\`, one node at a time.`,
+      hint: `Upgrade with \`talosctl --context CLUSTER -n ADDRESS upgrade --image ${shellWord(installer)}\`, one node at a time.`,
     });
   }
   throw reason;

@@ -43,6 +43,7 @@ import type { Erasure, NodeStep, Texts } from '../../core/step/step.ts';
 import type { NodeSpec } from '../../../spec/model.ts';
 import { skippedGates } from '../../core/consent/consent.ts';
 import type { Outcome } from '../../core/step/outcome.ts';
+import { shellWord } from '../../../base/shell-word.ts';
 
 export type RemakeStep = NodeStep<
   VolumeArguments &
@@ -270,7 +271,7 @@ async function dropPartition(
 ): Promise<string | undefined> {
   if (volume.location === undefined || volume.location === volume.disk)
     throw new IchorError('refused', `${volume.id} on ${name} does not have its own partition`, {
-      hint: 'Wipe a whole disk by hand: `talosctl wipe disk`.',
+      hint: `Wipe a whole disk by hand: \`ichor talosctl ${shellWord(name)} -- wipe disk DISK\`.`,
     });
   const device = volume.location.replace(/^\/dev\//, '');
   try {
