@@ -5,6 +5,7 @@ import type { WantedImage } from '../images/drift.ts';
 import type { Cluster, NodeSpec } from '../spec/model.ts';
 import type { TalosNodeSession } from '../talos-api/port.ts';
 import type { Condition, ConditionStage } from './condition.ts';
+import type { ClusterDns } from '../spec/cluster-dns.ts';
 
 export interface HealthInput {
   readonly cluster: Cluster;
@@ -19,6 +20,8 @@ export interface HealthInput {
   readonly whyApiServerIsDown?: (address: string) => Promise<string | undefined>;
   /** Finds the backends of the API load balancer, given the node addresses. */
   readonly readBalancer?: (addresses: ReadonlyMap<string, string>) => Promise<BalancerReport | undefined>;
+  /** Where the file's pods ask for names. Default: at Talos' own CoreDNS. */
+  readonly dns?: ClusterDns;
   /** The desired image, keyed by node name. */
   readonly images: ReadonlyMap<string, WantedImage>;
   /**

@@ -231,6 +231,8 @@ export interface KubernetesEvidence extends Partial<ObjectReadings> {
   readonly unavailableApis?: readonly UnavailableApi[];
   /** The workloads of all namespaces that lack ready pods. */
   readonly unreadyWorkloads?: readonly UnreadyWorkload[];
+  /** The Service at the kubelet's `clusterDNS` and its workloads, each as `NAMESPACE/NAME`. Absent for Talos' own CoreDNS. */
+  readonly ownDns?: { readonly service: string; readonly servers: readonly string[] };
   /** Why nothing answers the DNS queries of pods. */
   readonly whyNoDns?: string;
 }

@@ -3,7 +3,7 @@ import type { LogLine } from './evidence.ts';
 
 /** A field is absent if it could not be read. */
 export interface ObjectReadings {
-  /** The Services of kube-system, of webhooks and of APIServices, and `default/kubernetes`. */
+  /** The Services of kube-system, of webhooks and of APIServices, those with port 53, and `default/kubernetes`. */
   readonly services: readonly ServiceEvidence[];
   /** Admission webhooks that call a Service and fail closed. */
   readonly webhooks: readonly { readonly name: string; readonly configuration: string; readonly service: string }[];

@@ -39,6 +39,16 @@ export function serviceNamed({ kubernetes }: Evidence, name: string): ServiceEvi
   return kubernetes?.services?.find((service) => service.name === name);
 }
 
+/** The name of the Service that pods ask for names. */
+export function dnsServiceName({ kubernetes }: Evidence): string {
+  return kubernetes?.ownDns?.service ?? DNS_SERVICE;
+}
+
+/** False if another server is the cluster's DNS, so that a Deployment called coredns does not matter. */
+export function isServedByCoreDns({ kubernetes }: Evidence): boolean {
+  return kubernetes?.ownDns?.servers.includes(COREDNS) !== false;
+}
+
 /** The nodes that run the Service's pods. */
 export function nodesBehind(evidence: Evidence, name: string): readonly string[] {
   return serviceNamed(evidence, name)?.podNodes.map((node) => nodeNamed(evidence, node)) ?? [];

@@ -1,9 +1,11 @@
-/** CoreDNS, if installed, is ready. Its pods need a CNI. */
+/** CoreDNS, if it is the cluster's DNS, is ready. Its pods need a CNI. */
 import { failed, skipped, succeeded, waiting, type HealthCheck } from '../check.ts';
 import { askKubernetes } from '../ask-kubernetes.ts';
 import { isTrue } from '../../kubernetes/port.ts';
 import { undecidedIfUnreachable } from '../combined-verdict.ts';
-import { isDnsServer, listWorkloads } from '../../kubernetes/addons/observe.ts';
+import { isOwnService, readDnsServers } from '../cluster-dns.ts';
+
+const OWN_SERVER = 'the cluster has its own DNS server';
 
 export const coreDns: HealthCheck = {
   name: 'coredns',
@@ -11,15 +13,20 @@ export const coreDns: HealthCheck = {
   stage: 'ready',
   check: (input) =>
     askKubernetes(input, async (session) => {
-      const [dns] = await session.deployments(
-        { namespace: 'kube-system', labelSelector: 'k8s-app=kube-dns' },
-        { signal: input.signal },
-      );
+      const [[dns], own] = await Promise.all([
+        session.deployments({ namespace: 'kube-system', labelSelector: 'k8s-app=kube-dns' }, { signal: input.signal }),
+        isOwnService(input.dns) ? readDnsServers(session.objects, input.dns, input.signal) : undefined,
+      ]);
+      // This is no failure, because the user may install a DNS server after the run.
+      if (own?.unserved !== undefined)
+        return waiting(
+          `the cluster has no DNS server at ${own.unserved}, the kubelet's \`clusterDNS\`, so pods resolve no names: ${dns === undefined ? 'turn CoreDNS on' : 'correct that address'}, or install your own`,
+        );
+      if (own !== undefined && !own.servers.some(({ metadata }) => metadata.name === dns?.name)) return skipped(OWN_SERVER);
       if (dns === undefined) {
-        const workloads = await listWorkloads(session.objects, { signal: input.signal });
-        // This is no failure, because the user may install a DNS server after the run.
-        return workloads.some(isDnsServer)
-          ? skipped('the cluster has its own DNS server')
+        const { servers } = await readDnsServers(session.objects, input.dns, input.signal);
+        return servers.length > 0
+          ? skipped(OWN_SERVER)
           : waiting('the cluster has no DNS server, so pods resolve no names: turn CoreDNS on, or install your own');
       }
       if (dns.desired === 0)

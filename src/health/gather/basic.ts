@@ -69,7 +69,7 @@ export async function gatherBasics(
   const [all, kubernetes] = await Promise.all([
     Promise.all(nodes),
     input.kubernetes.kind === 'open'
-      ? readSystemWorkloads({ session: input.kubernetes.session, signal, onUnread: onUnread('Kubernetes') })
+      ? readSystemWorkloads({ session: input.kubernetes.session, signal, onUnread: onUnread('Kubernetes') }, runningDns(input, observation))
       : undefined,
   ]);
   return {
@@ -104,6 +104,12 @@ async function readNode(
   const state = await readNodeState(source);
   if (!isSampled) return state;
   return { ...state, ...(await readSpotChecks({ ...source, mirrors: state.config?.mirrors ?? [] })) };
+}
+
+/** Pods do not ask where the file says while a node has another `clusterDNS`. */
+function runningDns({ dns }: HealthInput, { nodes }: Observation): HealthInput['dns'] {
+  const differences = nodes.flatMap(({ facts }) => valueOf(facts.config)?.differences ?? []);
+  return differences.some(({ path }) => /cluster-?dns/i.test(path)) ? undefined : dns;
 }
 
 function baseNodeEvidence(

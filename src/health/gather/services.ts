@@ -32,9 +32,13 @@ export async function readServices({ list, now }: KubernetesSource): Promise<Par
   return {
     webhooks,
     services: services
-      .filter((service) => service.metadata.namespace === 'kube-system' || used.has(nameOf(service)))
+      .filter((service) => service.metadata.namespace === 'kube-system' || used.has(nameOf(service)) || hasDnsPort(service))
       .map((service) => serviceOf(service, slices, pods, now)),
   };
+}
+
+function hasDnsPort(service: LiveObject): boolean {
+  return listAt(service, 'spec', 'ports').some((port) => valueAt(port, 'port') === 53);
 }
 
 function serviceOf(

@@ -6,6 +6,7 @@ import type { UnavailableApi } from '../object-evidence.ts';
 import { conditionOf, timeAt } from './object-fields.ts';
 import { readWorkloads } from './workloads.ts';
 import { readAwaitedCertificates } from '../orphans.ts';
+import type { ClusterDns } from '../../spec/cluster-dns.ts';
 
 export interface KubernetesReading {
   readonly session: KubernetesSession;
@@ -33,7 +34,7 @@ function listAll(source: KubernetesReading, apiVersion: string, plural: string):
 const namespace = 'kube-system';
 
 /** Leaves pods, events and budgets empty, since they belong to a separate source. */
-export async function readSystemWorkloads(source: KubernetesReading): Promise<KubernetesEvidence> {
+export async function readSystemWorkloads(source: KubernetesReading, dns?: ClusterDns): Promise<KubernetesEvidence> {
   const { session, signal } = source;
   const [nodes, requests, deployments, daemonSets, apis, workloads] = await Promise.all([
     emptyOnFailure(source, 'Nodes', session.nodes({ signal })),
@@ -41,7 +42,7 @@ export async function readSystemWorkloads(source: KubernetesReading): Promise<Ku
     emptyOnFailure(source, 'deployments', session.deployments({ namespace }, { signal })),
     emptyOnFailure(source, 'daemonsets', session.daemonSets({ namespace }, { signal })),
     listAll(source, 'apiregistration.k8s.io/v1', 'apiservices'),
-    readWorkloads(session.objects, signal).catch((reason: unknown) => void source.onUnread('workloads', reason)),
+    readWorkloads(session.objects, signal, dns).catch((reason: unknown) => void source.onUnread('workloads', reason)),
   ]);
   const cilium = daemonSets.some(({ name }) => name === 'cilium')
     ? await session.configMap({ namespace, name: 'cilium-config' }, { signal }).catch(() => undefined)

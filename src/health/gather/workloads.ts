@@ -1,6 +1,7 @@
 /** Reads which workloads lack ready pods, and whether anything serves the cluster's DNS. */
 import { optional } from '../../base/record.ts';
-import { isDnsServer, listWorkloads } from '../../kubernetes/addons/observe.ts';
+import type { ClusterDns } from '../../spec/cluster-dns.ts';
+import { readDnsServers, type DnsServers } from '../cluster-dns.ts';
 import type { LiveObject, ObjectServer } from '../../kubernetes/port.ts';
 import { listAt, textAt, valueAt } from '../../talos/effective/accessors.ts';
 import type { KubernetesEvidence, UnreadyWorkload } from '../evidence.ts';
@@ -17,17 +18,17 @@ const DNS_SLICES = {
 export async function readWorkloads(
   objects: ObjectServer,
   signal: AbortSignal,
-): Promise<Pick<KubernetesEvidence, 'unreadyWorkloads' | 'whyNoDns'>> {
-  const [workloads, slices] = await Promise.all([
-    listWorkloads(objects, { signal }),
-    objects.list(DNS_SLICES, { signal }),
-  ]);
+  dns?: ClusterDns,
+): Promise<Pick<KubernetesEvidence, 'unreadyWorkloads' | 'whyNoDns' | 'ownDns'>> {
+  const [found, slices] = await Promise.all([readDnsServers(objects, dns, signal), objects.list(DNS_SLICES, { signal })]);
+  const { workloads, servers, service } = found;
   return {
     unreadyWorkloads: workloads
       .map(stateOf)
       .filter(({ ready, desired }) => ready < desired)
       .toSorted((left, right) => left.name.localeCompare(right.name, 'en')),
-    ...optional('whyNoDns', whyNoDns(workloads.filter(isDnsServer).map(stateOf), slices)),
+    ...optional('whyNoDns', whyNoDns(found, slices)),
+    ...(service && { ownDns: { service: nameOf(service), servers: servers.map(nameOf) } }),
   };
 }
 
@@ -46,7 +47,13 @@ function stateOf(workload: LiveObject): UnreadyWorkload {
   };
 }
 
-function whyNoDns(servers: readonly UnreadyWorkload[], slices: readonly LiveObject[]): string | undefined {
+/** `talosSlices` are the endpoints of the Service kube-dns. */
+function whyNoDns({ servers: all, service, unserved }: DnsServers, talosSlices: readonly LiveObject[]): string | undefined {
+  if (unserved !== undefined) return `no Service has ${unserved}, the kubelet's \`clusterDNS\``;
+  const servers = all.map(stateOf);
+  // The endpoints of a Service may be written by hand, or be pods without a workload.
+  if (service !== undefined && servers.length === 0) return undefined;
+  const slices = service === undefined || nameOf(service) === DNS_SERVICE ? talosSlices : [];
   const endpoints = slices.flatMap((slice) => listAt(slice, 'endpoints'));
   if (endpoints.some((endpoint) => valueAt(endpoint, 'conditions', 'ready') !== false)) return undefined;
   if (servers.length === 0) return 'no DNS server is installed';

@@ -90,6 +90,10 @@ test.each([
 const FLUX = top('gitops: { flux: { repo: "https://git.example/ops" } }');
 const argo = (values: string): Edit => top(`gitops: { argocd: { values: { ${values} } } }`);
 const DOMAIN: Edit = ['  vip:', '  domain: k8s.home\n  vip:'];
+const ownDns = (ip: string, image = 'unbound'): Edit =>
+  top(
+    `patches: [{ cluster: { coreDNS: { disabled: true }, inlineManifests: [{ name: a, contents: "{ apiVersion: v1, kind: Service, metadata: { name: a, labels: { image: ${image} } }, spec: { clusterIP: ${ip} } }" }] } }]`,
+  );
 const TAINTED = on('w-1', 'taints: { a: NoSchedule }');
 
 test.each<[string, readonly Edit[], number]>([
@@ -97,6 +101,9 @@ test.each<[string, readonly Edit[], number]>([
   ['Flux with another domain', [FLUX, DOMAIN], 1],
   ['Argo CD with another domain', [argo(''), DOMAIN], 0],
   ['no CoreDNS', [FLUX, on('cp-1', 'patches: [{ cluster: { coreDNS: { disabled: true } } }]')], 1],
+  ['a DNS Service of any name at `clusterDNS`', [FLUX, ownDns('10.96.0.10')], 0],
+  ['a DNS Service at another address', [FLUX, ownDns('10.96.0.53', 'coredns')], 1],
+  ['a `clusterDNS` beside CoreDNS', [FLUX, top('patches: [{ machine: { kubelet: { clusterDNS: [10.96.0.53] } } }]')], 1],
   ['only tainted nodes', [FLUX, TAINTED], 1],
   ['only tainted nodes on 1.14', [FLUX, TAINTED, talos('v1.14.1')], 1],
   ['control planes that take pods', [FLUX, TAINTED, top('scheduling: true')], 0],

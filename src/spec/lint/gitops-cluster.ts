@@ -9,6 +9,7 @@ import { findingAt, type ConfigRule, type ConfiguredCluster } from './rule.ts';
 import { mayHaveUnknownWorkloads } from '../../catalog/manifest-urls.ts';
 import type { EffectiveKubernetes } from '../../talos/effective/kubernetes.ts';
 import { gitOpsRelease } from '../bootstrap/roles.ts';
+import { clusterDnsOf, isInServiceRange, type ClusterDns } from '../cluster-dns.ts';
 
 export const gitOpsClusterRule: ConfigRule = { name: 'the GitOps tool can work in this cluster', check };
 
@@ -45,10 +46,11 @@ function check(cluster: ConfiguredCluster): readonly Finding[] {
     );
   // A plan renders the chain's releases, and looks for a DNS server in them.
   const hasReleases = (cluster.bootstrap?.releases.length ?? 0) > 0;
-  if (kubernetes?.coreDns === false && !hasReleases && !kubernetes.manifests.some((text) => RUNS_DNS.test(text)))
+  const dns = clusterDnsOf(kubernetes, cluster.nodes.flatMap((node) => cluster.configOf(node)?.kubernetes ?? []));
+  if (kubernetes !== undefined && !hasReleases && lacksDns(kubernetes, dns))
     warn(
-      `CoreDNS is switched off, and ${tool} needs the cluster's DNS before it can install anything from Git`,
-      'Leave CoreDNS on, or add your own DNS chart to `bootstrap.releases`.',
+      `${kubernetes.coreDns ? `no Service has ${dns.addresses.join(', ')}, the kubelet's \`clusterDNS\`` : 'CoreDNS is switched off'}, and ${tool} needs the cluster's DNS before it can install anything from Git`,
+      `${kubernetes.coreDns ? 'Remove `clusterDNS`' : 'Leave CoreDNS on'}, or add your own DNS chart to \`bootstrap.releases\`.`,
       syncs && isPublished && !mayBringDns(cluster, kubernetes) && 'without-dns',
     );
   const values = argocd?.values ?? {};
@@ -72,6 +74,16 @@ function check(cluster: ConfiguredCluster): readonly Finding[] {
 
 /** Matches the URL or the text of a manifest that runs a DNS server. */
 const RUNS_DNS = /(^https?:\/\/|\bimage"?: *)\S*(coredns|kube-dns)/;
+
+/** An inline manifest must have the Service at an address that pods ask. Only its name tells of a URL, or of a node-local cache. */
+function lacksDns({ coreDns, manifests }: EffectiveKubernetes, dns: ClusterDns): boolean {
+  const isOfService = dns.addresses.every((ip) => isInServiceRange(ip, dns));
+  const serves = (text: string): boolean =>
+    isOfService && !/^https?:\/\//.test(text)
+      ? [...text.matchAll(/\bclusterIPs?"?:[\s["'-]*([\da-f.:]+)/g)].some(([, ip = '']) => dns.addresses.includes(ip))
+      : RUNS_DNS.test(text);
+  return !dns.isOfTalos && !(coreDns && !isOfService) && !manifests.some(serves);
+}
 
 /** True if something that is installed before GitOps could contain a DNS server. */
 function mayBringDns({ network: { cni } }: ConfiguredCluster, kubernetes: EffectiveKubernetes): boolean {

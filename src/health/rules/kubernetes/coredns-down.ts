@@ -1,7 +1,7 @@
 import type { Rule } from '../../rule.ts';
 import { namesOf, onCluster, OWN_FAULT } from '../../search.ts';
 import { condenseMessage } from '../../../observe/symptoms/problem.ts';
-import { whyTroubled, COREDNS, isDecidedRefusal } from '../../object-facts.ts';
+import { whyTroubled, COREDNS, isDecidedRefusal, isServedByCoreDns } from '../../object-facts.ts';
 import { conditional, cure, inspect } from '../../remedy.ts';
 
 export const corednsDown: Rule = {
@@ -27,9 +27,10 @@ export const corednsDown: Rule = {
   why: 'Pods cannot resolve any name, not even those of services.',
   objects: { kinds: ['Deployment'], of: 'coredns' },
   remedy: [inspect('kubectl -n kube-system describe deployment coredns'), ' shows why.'],
-  find: onCluster(({ kubernetes, nodes }) => {
+  find: onCluster((evidence) => {
+    const { kubernetes, nodes } = evidence;
     const dns = kubernetes?.workloads.find(({ name }) => name === 'coredns');
-    if (dns?.ready !== 0) return false;
+    if (dns?.ready !== 0 || !isServedByCoreDns(evidence)) return false;
     const pods = (kubernetes?.pods ?? []).filter(({ name }) => name.startsWith('kube-system/coredns-'));
     const reasons = pods.map((pod) => `pod ${pod.name}: ${condenseMessage(whyTroubled(pod))}`);
     const refusal = kubernetes?.unreadyWorkloads?.find(({ name }) => name === COREDNS)?.why;

@@ -1,4 +1,4 @@
-import { DNS_SERVICE, nodesBehind, serviceNamed, whyNoEndpoint, COREDNS } from '../../object-facts.ts';
+import { dnsServiceName, DNS_SERVICE, nodesBehind, serviceNamed, whyNoEndpoint, COREDNS } from '../../object-facts.ts';
 import { onCluster, OWN_FAULT } from '../../search.ts';
 import type { Rule } from '../../rule.ts';
 import { conditional } from '../../remedy.ts';
@@ -18,17 +18,23 @@ export const dnsServiceBroken: Rule = {
     ". Talos' default Service has the selector k8s-app=kube-dns, and the port and target port 53.",
   ],
   find: onCluster((evidence) => {
-    const service = serviceNamed(evidence, DNS_SERVICE);
+    const name = dnsServiceName(evidence);
+    const service = serviceNamed(evidence, name);
     if (service === undefined) return false;
     const udp = service.ports.find(({ port }) => port === '53/UDP');
-    const hasPods = evidence.kubernetes?.workloads.some(({ name, ready }) => name === 'coredns' && ready > 0) === true;
+    const hasPods = evidence.kubernetes?.workloads.some((one) => one.name === 'coredns' && one.ready > 0) === true;
     const isMiswired = udp?.isDeclared !== true || (hasPods && service.podNodes.length === 0);
     return {
       ...(isMiswired && OWN_FAULT),
-      workloads: [COREDNS],
-      involves: nodesBehind(evidence, DNS_SERVICE),
+      workloads: evidence.kubernetes?.ownDns?.servers ?? [COREDNS],
+      ...(name !== DNS_SERVICE && {
+        message: `The DNS Service ${name} does not route to its pods`,
+        objects: { kinds: [] },
+        remedy: ['Correct its selector and ports with ', conditional('kubectl -n', name.replace(/\/.*/, ''), 'edit', 'service', name.replace(/.*\//, '')), '.'],
+      }),
+      involves: nodesBehind(evidence, name),
       evidence: [
-        whyNoEndpoint(evidence, DNS_SERVICE) ?? [],
+        whyNoEndpoint(evidence, name) ?? [],
         udp === undefined ? 'it has no port 53/UDP' : [],
         udp?.isDeclared === false ? `its target port is ${udp.target}, which its pods do not have` : [],
       ].flat(),

@@ -24,6 +24,18 @@ export const noClusterDns: Rule = {
     // A new cluster that waits for its CNI cannot have DNS yet.
     const runsPods = nodes.some(({ facts }) => facts.kubernetesNode?.ready === true);
     const why = kubernetes?.whyNoDns;
-    return runsPods && why !== undefined && { involves: namesOf(nodes), evidence: [why], mayPass: true };
+    const { service, servers = [] } = kubernetes?.ownDns ?? {};
+    return (
+      runsPods &&
+      why !== undefined && {
+        involves: namesOf(nodes),
+        workloads: servers,
+        evidence: [why],
+        mayPass: true,
+        ...(service !== undefined && {
+          remedy: [inspect('kubectl -n', service.replace(/\/.*/, ''), 'get', 'pods'), ' shows the state of its pods.'],
+        }),
+      }
+    );
   }),
 };

@@ -1,4 +1,4 @@
-import { DNS_SERVICE, hasActiveWorkload, serviceNamed } from '../../object-facts.ts';
+import { dnsServiceName, isServedByCoreDns, hasActiveWorkload, serviceNamed } from '../../object-facts.ts';
 import { nodeAt, onNodes } from '../../search.ts';
 import type { Rule } from '../../rule.ts';
 import { conditional } from '../../remedy.ts';
@@ -7,8 +7,9 @@ import { kubeletArgs, kubeletConfig } from '../settings.ts';
 export const podDnsMismatch: Rule = {
   id: 'pod-dns-mismatch',
   component: 'services',
-  produces: ['pod-dns-fails', 'upstream-dns-fails'],
+  produces: ['pod-dns-fails', 'upstream-dns-fails', 'no-cluster-dns'],
   reads: ['objects', 'connections', 'system-workloads'],
+  restates: ['coredns'],
   title: "The kubelet's DNS settings do not match the cluster's DNS",
   why: 'The kubelet writes a name server and a domain into each new pod. Names of Services resolve only if CoreDNS serves that domain at that address.',
   settings: [
@@ -22,23 +23,26 @@ export const podDnsMismatch: Rule = {
     '.',
   ],
   find: onNodes(({ podDns }, evidence) => {
-    if (podDns === undefined || !hasActiveWorkload(evidence, 'coredns')) return false;
+    if (podDns === undefined) return false;
     const { services = [], dnsZones } = evidence.kubernetes ?? {};
-    const [address] = serviceNamed(evidence, DNS_SERVICE)?.clusterIps ?? [];
+    const name = dnsServiceName(evidence);
+    const [address] = serviceNamed(evidence, name)?.clusterIps ?? [];
     // Accept link-local addresses, since a node-local DNS cache listens on one.
     const isServed = podDns.servers.length === 0 || podDns.servers.some(
       (ip) =>
         ip.startsWith('169.254.') ||
         nodeAt(evidence, ip) !== undefined ||
-        services.some(({ clusterIps }) => clusterIps.includes(ip)),
+        services.some(({ clusterIps, ports }) => clusterIps.includes(ip) && ports.some(({ port }) => port.startsWith('53/'))),
     );
     if (address !== undefined && !isServed)
       return {
         remedy: [`Set the kubelet's \`clusterDNS\` to ${address} or remove it, and run `, conditional('ichor apply'), '.'],
-        evidence: [`pods ask ${podDns.servers.join(', ')}, and kube-dns has ${address}`],
+        evidence: [`pods ask ${podDns.servers.join(', ')}, and ${name.replace('kube-system/', '')} has ${address}`],
       };
     return (
       podDns.domain !== '' &&
+      hasActiveWorkload(evidence, 'coredns') &&
+      isServedByCoreDns(evidence) &&
       dnsZones?.includes(podDns.domain) === false && {
         subject: 'domain',
         settings: [...kubeletConfig('clusterDomain'), ...kubeletArgs('cluster-domain'), 'cluster.network.dnsDomain', 'KubeNetworkConfig.dnsDomain'],

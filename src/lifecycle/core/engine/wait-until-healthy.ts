@@ -16,6 +16,7 @@ import type { LiveObserver } from '../../../observe/observer/cluster-observer.ts
 import { withReadCache } from '../../../observe/observer/cached-session.ts';
 import { once } from '../../../base/once.ts';
 import { readMemberView } from '../../../observe/symptoms/quorum.ts';
+import { configuredDns } from '../../../render/configured.ts';
 
 export interface VerifyDeps {
   readonly cluster: Cluster;
@@ -115,6 +116,7 @@ async function healthInput(deps: VerifyDeps, absent: readonly string[], signal: 
     cluster,
     nodes,
     images,
+    dns: configuredDns(deps.cluster),
     openEndpoint,
     whyApiServerIsDown: (address) => observer.kubernetes.whyNotReady(address, signal).catch(() => undefined),
     readBalancer,
