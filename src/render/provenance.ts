@@ -122,11 +122,11 @@ export interface FileSetting {
   readonly where: SourcePosition;
 }
 
-/** The values of the final config that a line of the user's files has set. */
+/** What the user's files have set in the final config, or deleted from it, each with its line. */
 export function settingsOfFile(input: RenderInput): readonly FileSetting[] {
   const replayed = replay(input);
   const { snapshots } = replayed;
-  return (snapshots.at(-1)?.documents ?? []).flatMap(({ kind = 'v1alpha1', name, value: whole }) =>
+  const values = (snapshots.at(-1)?.documents ?? []).flatMap(({ kind = 'v1alpha1', name, value: whole }) =>
     settingLeaves(whole).flatMap(({ keys, value }) => {
       const document = { kind, ...(name !== undefined && { name }) };
       const layer = findSourceLayer(replayed, document, keys);
@@ -143,6 +143,19 @@ export function settingsOfFile(input: RenderInput): readonly FileSetting[] {
       return where === undefined ? [] : { document: name === undefined ? kind : `${kind}/${name}`, path, value, where };
     }),
   );
+  return [...values, ...deletedDocuments(replayed)];
+}
+
+/** The documents that Talos generates and a line of the user's files has deleted. */
+function deletedDocuments(replayed: Replay): readonly FileSetting[] {
+  const { snapshots } = replayed;
+  return (snapshots[0]?.documents ?? []).flatMap(({ kind = 'v1alpha1', name }) => {
+    const document = { kind, ...(name !== undefined && { name }) };
+    if (valueIn(snapshots.at(-1), document, []) !== undefined) return [];
+    const layer = findSourceLayer(replayed, document, []);
+    const where = layer?.kind === 'talos' ? undefined : layer?.origin?.where;
+    return where === undefined ? [] : { document: name === undefined ? kind : `${kind}/${name}`, path: '', value: '', where };
+  });
 }
 
 /** A document's name counts only if it has nothing else, as for a kernel module. */

@@ -64,6 +64,11 @@ const WHOLE = { from: undefined };
 const corednsDown = (message: string): Change =>
   all(kube({ workloads: [{ name: 'coredns', desired: 2, ready: 0 }] }), pod('kube-system/coredns-1', 'CrashLoopBackOff', message));
 const edited = (object: string, more = {}): Change => cluster({ changedObjects: [{ object, editedBy: 'kubectl-edit', ...more }] });
+const kubeletImage = (from: string, to: string): Change =>
+  all(
+    problem('pull', `failed to resolve reference "a.test/kubelet:${from}": not found`),
+    differs(['machine.kubelet.image', { change: 'changed', from: `a.test/kubelet:${from}`, to: `a.test/kubelet:${to}` }]),
+  );
 const CILIUM = { addon: { name: 'cni', product: 'cilium' } };
 const ciliumCrashes = pod('kube-system/cilium-x7k2p', 'CrashLoopBackOff', 'fatal');
 const quota = kube({ refusals: [{ object: 'Deployment a/b', by: 'controller', message: 'exceeded quota: small, used' }] });
@@ -111,12 +116,14 @@ test.each<[string, string, Change, RegExp]>([
   ['a hand edit that no run undoes', 'duplicate-hostname', all(inside('facts.identity', { hostname: 'cp-1' }), differs(['HostnameConfig.hostname', { change: 'changed', from: 'cp-1' }])), /`ichor plan` shows/],
   ['one of two hand edits', 'forwarding-off', all(off, refused, differs([FORWARD], ['machine.kubelet.extraArgs.pods'])), /--prune`, which removes it\. That run also undoes `machine.kubelet.extraArgs.pods`, for another problem\.$/],
   ['a hand edit that its rule does not list', 'node-not-ready', all(notReady, differs(['machine.udev.rules'])), /shows the kubelet log\. .*`ichor apply --prune --confirm reboot:w-1`/],
+  ['an image that was set by hand', 'image-not-found', kubeletImage('v1.36.33', 'v1.36.3'), /`ichor talosctl w-1 -- patch machineconfig --patch '\{"machine":\{"kubelet":\{"image":"a.test\/kubelet:v1.36.3"\}\}\}'`/],
+  ['the running image, before an upgrade', 'image-not-found', kubeletImage('v1.36.3', 'v1.36.4'), /^Correct the image[^`]*$/],
   ["a pod's image, beside a pending upgrade", 'image-not-found', all(pod('a/b', 'ErrImagePull', 'failed to resolve reference "c": not found'), differs(['machine.kubelet.image', { change: 'changed', from: 'kubelet:v1' }])), /^Correct the image[^`]*$/],
   ["an edit of Talos' Corefile", 'coredns-down', all(corednsDown('Corefile:3 - Error'), edited('ConfigMap kube-system/coredns')), /delete configmap\/coredns`, then `ichor apply`\. To keep the edit instead: Correct the Corefile/],
   ['something else than an edited Corefile', 'coredns-down', all(corednsDown('panic'), edited('ConfigMap kube-system/coredns')), /^`kubectl -n kube-system describe/],
   ["an edit of an add-on's object", 'cni-fails', all(ciliumCrashes, edited('ConfigMap kube-system/cilium-config', CILIUM)), /run `ichor apply --confirm overwrite:addon\/cni`/],
   ["an add-on's deleted object", 'cni-fails', all(ciliumCrashes, edited('ClusterRole cilium', { ...CILIUM, editedBy: undefined })), /^The cluster lacks ClusterRole cilium\. Run `ichor apply`/],
-  ["a user's object", 'pods-refused', all(quota, differs(['machine.env.A'])), /`kubectl -n a delete resourcequota\/small`[^`]*$/],
+  ["a user's object", 'pods-refused', all(quota, differs(['machine.env.A'])), /`kubectl -n a delete resourcequota\/small`\. `kubectl -n a rollout restart deployment\/b`[^`]*$/],
   ['an object of an inline manifest', 'pods-refused', all(quota, inFileOf('cp-1', ['cluster.inlineManifests[0].contents', { objects: ['ResourceQuota a/small'] }])), /delete resourcequota\/small`.*\(cluster.yaml:17\)/],
 ])('a cause that is %s gets its own advice', (...[, rule, change, remedy]) => {
   expect(diagnose(evidenceWith(examined, change)).find((cause) => cause.rule === rule)?.remedy).toMatch(remedy);

@@ -8,7 +8,7 @@ import { conditional, deleteCommand, inspect, type Remedy, type RemedyCommand } 
 import { isError, type Problem } from '../rule.ts';
 import { overlaps, settingName } from './match.ts';
 import { driftOn, isImage, pathOf, questionOf, trace, type Drift, type Trace, type Written } from './trace.ts';
-import { canUndo, listed, undoOf, type Undo, type Work } from './undo.ts';
+import { canUndo, listed, patchBack, undoOf, type Undo, type Work } from './undo.ts';
 
 type Parts = readonly (string | RemedyCommand)[];
 
@@ -71,6 +71,9 @@ function forDrift(traced: Traced): Parts {
       : isQuoted
         ? ''
         : ' If the fault stays, ask the doctor again.';
+  const patches = drifted.flatMap((one) => patchBack(one) ?? []);
+  if (patches.length > 0)
+    return [lead, ...patches.flatMap((patch, index) => [index === 0 ? ' Run ' : ' and ', patch]), `.${rest}`];
   if (!drifted.some(canUndo))
     return [`${lead} A run does not simply undo that. `, inspect('ichor plan'), ` shows both values, and what it takes.${rest}`];
   const undo = undoOf({ ...elsewhere, drifted: [...drifted.filter(canUndo), ...elsewhere.drifted] }, evidence);
@@ -129,7 +132,7 @@ function forEditedObjects(objects: readonly ChangedObject[]): Parts {
     ...(reader === undefined
       ? []
       : [', then ', conditional('kubectl -n kube-system rollout restart daemonset', reader)]),
-    '.',
+    ofTalos.some((object) => /^(Deployment|DaemonSet) /.test(object)) ? '. Its pods are down in between.' : '.',
   ];
 }
 

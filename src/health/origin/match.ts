@@ -22,9 +22,9 @@ export function overlaps({ document, path }: Place, pattern: Place): boolean {
 
 /** True if the text has the setting's last key as a flag, or as a word that is no plain English. */
 export function quotesKey(text: string, { path }: Place): boolean {
-  const key = /([\w-]+)(\[\d+\])*$/.exec(path)?.[1] ?? '';
+  const key = /([\w/-]+)(\[\d+\])*$/.exec(path)?.[1] ?? '';
   const flags = [`-${key}`, `--${key}`];
-  return key !== '' && [...(/[A-Z_-]/.test(key) ? [key] : []), ...flags].some((word) => hasWord(text, word));
+  return key !== '' && [...(/[A-Z_/-]/.test(key) ? [key] : []), ...flags].some((word) => hasWord(text, word));
 }
 
 /** Shorter words appear in any text by chance. */

@@ -5,6 +5,7 @@ import type { ChangedObject, Evidence, FileSetting, NodeEvidence } from '../evid
 import type { Problem, SettingPattern } from '../rule.ts';
 import { isUp } from '../search.ts';
 import { overlaps, placeOf, quotedPart, quotesKey, type Place } from './match.ts';
+import { isKubernetesImage } from '../../observe/machine-config/kubernetes-images.ts';
 
 export interface Drift extends ConfigDifference {
   readonly node: string;
@@ -72,7 +73,7 @@ function partsOf(problem: Problem): readonly (typeof TALOS_PARTS)[keyof typeof T
 }
 
 function wordsOf(problem: Problem): string {
-  return problem.flatMap(({ message = '', evidence }) => [message, ...evidence]).join('\n');
+  return problem.flatMap(({ message = '', evidence, workloads = [] }) => [message, ...evidence, ...workloads]).join('\n');
 }
 
 export function pathOf(pattern: SettingPattern): Place {
@@ -93,6 +94,7 @@ export function trace(problem: Problem, evidence: Evidence): Trace {
   // The evidence cannot clear a value that Ichor does not show.
   const drifted = nodes
     .flatMap(driftOn)
+    .filter((one) => !isUpgrade(one, evidence))
     .filter((one) => isSuspect(one, isQuoted(one, one.from) || (one.change !== 'added' && isHidden(one.from))));
   const written = nodes.flatMap(writtenOn).filter((one) => isSuspect(one, isQuoted(one, one.value)));
   const quoted = {
@@ -116,6 +118,13 @@ export function trace(problem: Problem, evidence: Evidence): Trace {
       .flatMap(writtenOn)
       .flatMap(({ objects = [], where }) => (objects.some((one) => culprits.includes(one)) ? where : [])),
   };
+}
+
+/** True for a new version in the file. An image that was set by hand has another name, or a version that no kubelet runs. */
+function isUpgrade(difference: Drift, { nodes }: Evidence): boolean {
+  const [from, to] = [difference.from, difference.to].map((image = '') => /^(.*):(v[\d.]+)/.exec(image));
+  const runs = nodes.map(({ facts }) => facts.kubernetesNode?.kubelet ?? []).flat();
+  return isKubernetesImage(difference) && from?.[1] === to?.[1] && runs.includes(from?.[2] ?? '');
 }
 
 export function isImage({ path }: Place): boolean {

@@ -7,6 +7,7 @@ import { cure, type RemedyCommand } from '../remedy.ts';
 import { controlPlaneEvidence, isUp } from '../search.ts';
 import { settingName, type Place } from './match.ts';
 import { driftOn, needsPrune, type Drift } from './trace.ts';
+import { SECRET } from '../../observe/machine-config/redact.ts';
 
 export interface Work {
   /** The differences that the run undoes. */
@@ -21,12 +22,12 @@ export interface Undo {
   readonly alsoPruned: string | undefined;
 }
 
-/** False for a difference that a run refuses, or leaves to an install or to the steps of a volume. */
+/** False for a difference that a run refuses, or leaves to an install, an upgrade or the steps of a volume. */
 export function canUndo(difference: Drift): boolean {
   const { effect, change, path } = difference;
   if (effect?.kind === 'volumes') return change === 'removed' && path === '';
   if (effect?.kind === 'kubernetes')
-    return !replacesCni(difference) && (path !== '' || difference.document.includes('ManifestConfig'));
+    return !replacesCni(difference) && !isKubernetesImage(difference) && (path !== '' || difference.document.includes('ManifestConfig'));
   return !['never', 'reset', 'installer', 'unknown'].includes(effect?.kind ?? '');
 }
 
@@ -60,6 +61,18 @@ export function undoOf({ drifted, edited }: Work, evidence: Evidence): Undo {
     command: { ...cure('ichor apply', ...flags), ...(confirm.length > 0 && { confirm }) },
     alsoPruned: prunes ? text : undefined,
   };
+}
+
+/** A run changes a component's image only as an upgrade, which waits for a healthy cluster. So a wrong image is patched back. */
+export function patchBack(difference: Drift): RemedyCommand | undefined {
+  const { node, document, path, to } = difference;
+  if (!isKubernetesImage(difference) || to === undefined || to === SECRET) return undefined;
+  const head = document === 'v1alpha1' ? {} : { apiVersion: 'v1alpha1', kind: document };
+  return cure('ichor talosctl', node, '--', 'patch', 'machineconfig', '--patch', JSON.stringify({ ...head, ...nested(path.split('.'), to) }));
+}
+
+function nested([key = '', ...rest]: readonly string[], value: string): object {
+  return { [key]: rest.length === 0 ? value : nested(rest, value) };
 }
 
 export function hasForeignStaging({ facts: { config } }: Evidence['nodes'][number]): boolean {

@@ -2,6 +2,7 @@ import { condenseMessage } from '../../../observe/symptoms/problem.ts';
 import type { Rule } from '../../rule.ts';
 import { conditional, type Remedy } from '../../remedy.ts';
 import { confinedTo } from '../../search.ts';
+import { ifQuoted } from '../settings.ts';
 
 export const podSecurity: Rule = {
   id: 'pod-security',
@@ -9,6 +10,7 @@ export const podSecurity: Rule = {
   reads: ['pods'],
   title: 'Pod Security rejects pods',
   why: 'Outside kube-system, Talos enforces the baseline level, which forbids host paths and privileged pods.',
+  settings: ifQuoted('cluster.apiServer.admissionControl', 'KubeAdmissionControlConfig'),
   remedy: remedyFor('NAME'),
   texts: { apiserver: ['violates PodSecurity'] },
   find: ({ kubernetes }, matches) =>

@@ -1,6 +1,6 @@
 import { isSystem, refusalText, isDecidedRefusal } from '../../object-facts.ts';
 import type { Rule } from '../../rule.ts';
-import { deleteCommand } from '../../remedy.ts';
+import { deleteCommand, conditional } from '../../remedy.ts';
 import { confinedTo } from '../../search.ts';
 
 export const podsRefused: Rule = {
@@ -31,11 +31,12 @@ export const podsRefused: Rule = {
       const isIntended = by === 'sample' || (by === 'dry-run' && /exceeded quota(?!.*limited: \S*=0\b)/.test(message));
       if (hasOwnRule || isIntended) return [];
       const quota = /(?:exceeded|failed) quota: ([\w.-]+)/.exec(message)?.[1];
-      const culprit = quota && `ResourceQuota ${object.split(/[ /]/)[1]}/${quota}`;
+      const [kind = '', namespace = '', name = ''] = object.split(/[ /]/);
+      const culprit = quota && `ResourceQuota ${namespace}/${quota}`;
       return {
         ...(culprit !== undefined && {
           culprits: [culprit],
-          remedy: ['Raise the quota, or delete it with ', deleteCommand(culprit), '. The controller may take some minutes to try again.'],
+          remedy: ['Raise the quota, or delete it with ', deleteCommand(culprit), '. ', conditional('kubectl -n', namespace, 'rollout', 'restart', `${kind.toLowerCase()}/${name}`), ' then creates the pods at once.'],
         }),
         ...confinedTo([object.replace(/^\S+ /, '')]),
         ...(isDecidedRefusal(message) && { follows: [], normalDuring: [] }),
