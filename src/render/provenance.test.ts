@@ -100,7 +100,7 @@ describe('annotate', () => {
 
 test.each(['v1.13.9', 'v1.14.1'])('Talos %s: a setting has the line of its own key or list entry', async (talos) => {
   const patch = 'machine:\n  kubelet:\n    extraArgs:\n      v: "2"\n      node-status-max-images: "2"\n    clusterDNS:\n      - 10.96.0.10\n      - 10.96.0.53\n';
-  const files = { 'cluster.yaml': `${SOUND.replace('v1.13.9', talos).replace('  vip:', '  kubePrism: false\n  vip:')}patches: [kubelet.yaml]\n`, 'kubelet.yaml': patch };
+  const files = { 'cluster.yaml': `${SOUND.replace('v1.13.9', talos).replace('  vip:', '  kubePrism: { enabled: false }\n  vip:')}patches: [kubelet.yaml]\n`, 'kubelet.yaml': patch };
 
   const settings = settingsOfFile(await input(files, 'cp-1'));
 
