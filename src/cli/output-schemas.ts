@@ -56,7 +56,9 @@ const cause = fault.extend({
   why: text,
   evidence: texts,
   remedy: text,
-  commands: z.array(z.looseObject({ role: z.enum(['cure', 'conditional', 'inspect']), argv: texts, confirm: texts.optional() })).optional(),
+  commands: z
+    .array(z.looseObject({ role: z.enum(['cure', 'conditional', 'inspect']), argv: texts, confirm: texts.optional() }))
+    .optional(),
   consequences: z.array(fault),
 });
 const status = z.looseObject({

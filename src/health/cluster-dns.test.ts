@@ -33,11 +33,26 @@ function sessionWith(clusterIP: string, ready: number, readyCoreDns: number): Ku
 test.each([
   ['works', sessionWith('10.96.0.53', 1, 0), 'skipped', []],
   ['has no ready pod', sessionWith('10.96.0.53', 0, 1), 'skipped', ['net/unbound has no ready pod']],
-  ['has another address', sessionWith('10.96.0.54', 1, 1), 'waiting', [expect.stringContaining('no Service has 10.96.0.53')]],
+  [
+    'has another address',
+    sessionWith('10.96.0.54', 1, 1),
+    'waiting',
+    [expect.stringContaining('no Service has 10.96.0.53')],
+  ],
 ])("the cluster's DNS is the Service at `clusterDNS`: one that %s", async (...[, session, state, evidence]) => {
   const kubernetes = { kind: 'open', session } as const;
-  const verdict = await coreDns.check({ cluster: smallCluster({ controlPlanes: 1 }), nodes: [], images: new Map(), kubernetes, dns, signal });
-  const read = await readSystemWorkloads({ session, signal, onUnread: (_, reason) => expect.fail(String(reason)) }, dns);
+  const verdict = await coreDns.check({
+    cluster: smallCluster({ controlPlanes: 1 }),
+    nodes: [],
+    images: new Map(),
+    kubernetes,
+    dns,
+    signal,
+  });
+  const read = await readSystemWorkloads(
+    { session, signal, onUnread: (_, reason) => expect.fail(String(reason)) },
+    dns,
+  );
 
   expect(verdict.state).toBe(state);
   expect(diagnose(evidenceWith(kube(read))).flatMap((cause) => cause.evidence)).toEqual(evidence);

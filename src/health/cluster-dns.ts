@@ -40,7 +40,10 @@ export async function readDnsServers(
 function isBehind(service: LiveObject, workload: LiveObject): boolean {
   const matchLabels = mapAt(service, 'spec', 'selector');
   const labels = Object.entries(mapAt(workload, 'spec', 'template', 'metadata', 'labels'));
-  const metadata = { ...workload.metadata, labels: Object.fromEntries(labels.map(([key, value]) => [key, String(value)])) };
+  const metadata = {
+    ...workload.metadata,
+    labels: Object.fromEntries(labels.map(([key, value]) => [key, String(value)])),
+  };
   return (
     Object.keys(matchLabels).length > 0 &&
     workload.metadata.namespace === service.metadata.namespace &&

@@ -1,6 +1,15 @@
 /** Turns evidence into causes: runs every rule, groups consequences under their cause, and ranks the causes. Pure. */
 import type { Evidence } from './evidence.ts';
-import { matcherOf, COMPONENTS, type FailureScope, type Rule, type Severity, type Problem, type RuleDetection, isError } from './rule.ts';
+import {
+  matcherOf,
+  COMPONENTS,
+  type FailureScope,
+  type Rule,
+  type Severity,
+  type Problem,
+  type RuleDetection,
+  isError,
+} from './rule.ts';
 import { RULES } from './rules/all.ts';
 import { UNLISTED_SOURCES } from './sources.ts';
 import { optional } from '../base/record.ts';
@@ -156,7 +165,9 @@ function restates(cause: RuleDetection, { rule, subject = '' }: RuleDetection): 
 function canProduce(cause: RuleDetection, { rule, evidence, workloads: affected = [] }: RuleDetection): boolean {
   const { produces = cause.rule.produces, workloads = [], isConfined } = cause;
   if (produces?.some((name) => name === rule.id || name === rule.component) === false) return false;
-  return isConfined !== true || workloads.some((name) => [...affected, ...evidence].some((text) => text.includes(name)));
+  return (
+    isConfined !== true || workloads.some((name) => [...affected, ...evidence].some((text) => text.includes(name)))
+  );
 }
 
 function sharesNode(cause: RuleDetection, effect: RuleDetection): boolean {
@@ -187,7 +198,9 @@ function faultOf(group: Problem): Fault {
 
 function causeOf(group: Problem, following: readonly RuleDetection[], advice: ReadonlyMap<Remedy, Remedy>): Cause {
   const [{ rule }] = group;
-  const { text, commands } = resolveRemedies(group.map(({ node, remedy = rule.remedy }) => ({ node, remedy: advice.get(remedy) ?? remedy })));
+  const { text, commands } = resolveRemedies(
+    group.map(({ node, remedy = rule.remedy }) => ({ node, remedy: advice.get(remedy) ?? remedy })),
+  );
   const fault = faultOf(group);
   const lines = group.flatMap((one) =>
     one.evidence.map((line) => (fault.nodes.length > 1 ? `${one.node}: ${line}` : line)),

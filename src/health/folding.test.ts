@@ -1,5 +1,18 @@
 import { expect, test } from 'vitest';
-import { all, cluster, evidenceWith, inside, kube, log, node, NOW, pod, problem, volume, type Change } from '../../test/support/doctor-evidence.ts';
+import {
+  all,
+  cluster,
+  evidenceWith,
+  inside,
+  kube,
+  log,
+  node,
+  NOW,
+  pod,
+  problem,
+  volume,
+  type Change,
+} from '../../test/support/doctor-evidence.ts';
 import { diagnose } from './diagnose.ts';
 import { COMPONENTS } from './rule.ts';
 import { RULES } from './rules/all.ts';
@@ -45,7 +58,10 @@ const etcdFull: Change = ({ nodes }) => nodes[0].problems.push({ kind: 'etcd-ala
 const check = (name: string, stage: string): Change =>
   cluster({ conditions: [{ name, stage, title: name, state: 'failed', message: '0 of 2 ready', evidence: [] }] });
 const coredns = (desired: number, why?: string): Change =>
-  kube({ workloads: [{ name: 'coredns', desired, ready: 0 }], unreadyWorkloads: [{ name: 'kube-system/coredns', why }] });
+  kube({
+    workloads: [{ name: 'coredns', desired, ready: 0 }],
+    unreadyWorkloads: [{ name: 'kube-system/coredns', why }],
+  });
 const noImage = (name: string): Change => pod(name, 'ErrImagePull', 'failed to resolve reference "a": not found');
 const crashes = (name: string, line = 'panic'): Change => pod(name, 'CrashLoopBackOff', line);
 const quotaOn = (name: string): Change =>
@@ -53,17 +69,38 @@ const quotaOn = (name: string): Change =>
 const pull = (error: string): Change => problem('pull', `failed to do request: dial tcp${error}`);
 const badFlag = (name: string): Change => problem('crash', `${name} keeps crashing: unknown flag: --a`, name, 'cp-1');
 const apiDown = inside('facts', { apiServer: { isReady: false, why: 'refused' } }, 'cp-1');
-const blocked = (port: number): Change => node({ stuckConnections: [{ peer: '10.0.4.21', port, isOpen: false }] }, 'cp-1');
+const blocked = (port: number): Change =>
+  node({ stuckConnections: [{ peer: '10.0.4.21', port, isOpen: false }] }, 'cp-1');
 
 test.each<[string, string, string, Change]>([
   ['check-fails', 'check-fails', 'CoreDNS beside a full etcd', all(etcdFull, check('coredns', 'ready'))],
-  ['check-fails', 'coredns-down', 'CoreDNS under a quota', all(etcdFull, coredns(2, 'exceeded quota'), check('coredns', 'ready'))],
+  [
+    'check-fails',
+    'coredns-down',
+    'CoreDNS under a quota',
+    all(etcdFull, coredns(2, 'exceeded quota'), check('coredns', 'ready')),
+  ],
   ['check-fails', 'etcd-full', 'etcd', all(etcdFull, check('etcd-healthy', 'talos-api'))],
-  ['check-fails', 'check-fails', 'a disk beside a refused pod', all(refusal('a policy'), check('disk-sizes', 'talos-api'))],
-  ['coredns-down', 'pods-refused', 'under its quota', all(coredns(2, 'exceeded quota'), quotaOn('kube-system/coredns'))],
+  [
+    'check-fails',
+    'check-fails',
+    'a disk beside a refused pod',
+    all(refusal('a policy'), check('disk-sizes', 'talos-api')),
+  ],
+  [
+    'coredns-down',
+    'pods-refused',
+    'under its quota',
+    all(coredns(2, 'exceeded quota'), quotaOn('kube-system/coredns')),
+  ],
   ['coredns-down', 'coredns-down', "beside another namespace's quota", all(coredns(2), quotaOn('shop/web'))],
   ['coredns-down', 'coredns-down', 'scaled to zero beside a Node that is not Ready', all(coredns(0), notReady)],
-  ['coredns-down', 'coredns-down', 'with a bad Corefile during a run', all(coredns(2), crashes('kube-system/coredns-1', 'Corefile:3'), running, off)],
+  [
+    'coredns-down',
+    'coredns-down',
+    'with a bad Corefile during a run',
+    all(coredns(2), crashes('kube-system/coredns-1', 'Corefile:3'), running, off),
+  ],
   ['coredns-down', 'image-not-found', 'without its image', all(coredns(2), noImage('kube-system/coredns-1'))],
   ['coredns-down', 'coredns-down', "beside another pod's missing image", all(coredns(2), noImage('shop/web-1'))],
   ['node-not-ready', 'node-not-ready', "beside a pod's missing image", all(notReady, noImage('shop/web-1'))],
@@ -71,8 +108,18 @@ test.each<[string, string, string, Change]>([
   ['node-not-ready', 'node-not-ready', 'beside a sysctl', all(notReady, off)],
   ['node-not-ready', 'node-not-ready', 'beside a user volume', all(notReady, volume('failed', 'I/O error'))],
   ['node-not-ready', 'node-not-ready', "beside the kubelet's closed port", all(notReady, blocked(10_250))],
-  ['system-pod-crashes', 'system-pod-crashes', 'beside a failing manifest', all(crashes('kube-system/metrics-1'), manifest('EOF'))],
-  ['registry-unreachable', 'registry-unreachable', 'refused beside a DNS fault', all(pull(' 10.0.4.9:5000: connection refused'), noDns)],
+  [
+    'system-pod-crashes',
+    'system-pod-crashes',
+    'beside a failing manifest',
+    all(crashes('kube-system/metrics-1'), manifest('EOF')),
+  ],
+  [
+    'registry-unreachable',
+    'registry-unreachable',
+    'refused beside a DNS fault',
+    all(pull(' 10.0.4.9:5000: connection refused'), noDns),
+  ],
   ['registry-unreachable', 'dns-fails', 'in a lookup', all(pull(': lookup a.test: i/o timeout'), noDns)],
   ['api-server-down', 'api-server-down', "beside the scheduler's argument", all(apiDown, badFlag('kube-scheduler'))],
   ['api-server-down', 'control-plane-bad-argument', 'with its own argument', all(apiDown, badFlag('kube-apiserver'))],
@@ -86,7 +133,10 @@ test('a log line from before the last config change is no fault', () => {
   const line = log('controller-runtime', 'KernelModuleSpecController: error loading module "a"', 60_000);
   const changed = (ageMs: number) => inside('config', { changedAt: NOW - ageMs });
 
-  expect([30_000, 90_000].map((ageMs) => causeOf('module-not-loaded', line, changed(ageMs))?.rule)).toEqual([undefined, 'module-not-loaded']);
+  expect([30_000, 90_000].map((ageMs) => causeOf('module-not-loaded', line, changed(ageMs))?.rule)).toEqual([
+    undefined,
+    'module-not-loaded',
+  ]);
 });
 
 test('what a rule produces is a rule or a component', () => {

@@ -42,7 +42,16 @@ export const COMPONENTS = [
 ] as const;
 
 /** The components that run in pods or need their network. A fault of pod traffic alone reaches no others. */
-export const POD_COMPONENTS: readonly Component[] = ['admission', 'aggregation', 'pod-traffic', 'workloads', 'services', 'lookups', 'deletions', 'health'];
+export const POD_COMPONENTS: readonly Component[] = [
+  'admission',
+  'aggregation',
+  'pod-traffic',
+  'workloads',
+  'services',
+  'lookups',
+  'deletions',
+  'health',
+];
 
 export type Component = (typeof COMPONENTS)[number];
 

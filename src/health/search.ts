@@ -158,7 +158,12 @@ export function onPods(find: PodFinder, more?: (pod: TroubledPod) => Partial<Det
       const lines = lastQuotedLines(find(pod, matches), 1).map((line) => `pod ${pod.name}: ${line}`);
       return lines.length === 0
         ? []
-        : { ...optional('node', pod.node && nodeNamed(evidence, pod.node)), ...confinedTo([pod.name]), ...more?.(pod), evidence: lines };
+        : {
+            ...optional('node', pod.node && nodeNamed(evidence, pod.node)),
+            ...confinedTo([pod.name]),
+            ...more?.(pod),
+            evidence: lines,
+          };
     });
 }
 
@@ -173,11 +178,15 @@ export const inVolumes: Finder = onNodes(({ facts }, _, matches) =>
   ofVolumes((facts.volumes ?? []).filter(({ phase, error = '' }) => phase !== 'ready' && matches(error))),
 );
 
-export function ofVolumes(volumes: readonly { readonly id: string; readonly error?: string }[]): Omit<Detection, 'node'> {
+export function ofVolumes(
+  volumes: readonly { readonly id: string; readonly error?: string }[],
+): Omit<Detection, 'node'> {
   return {
     evidence: volumes.map(({ id, error = '' }) => `volume ${id}: ${condenseMessage(error)}`),
     // Only pods wait for a user volume.
-    ...(volumes.every(({ id }) => id.startsWith('u-')) && { produces: ['volume-fails', 'pod-stuck', 'system-pod-crashes', 'health'] }),
+    ...(volumes.every(({ id }) => id.startsWith('u-')) && {
+      produces: ['volume-fails', 'pod-stuck', 'system-pod-crashes', 'health'],
+    }),
     settings: volumes.map(({ id }) => (id.startsWith('u-') ? `UserVolumeConfig/${id.slice(2)}` : `VolumeConfig/${id}`)),
   };
 }

@@ -99,13 +99,21 @@ describe('annotate', () => {
 });
 
 test.each(['v1.13.9', 'v1.14.1'])('Talos %s: a setting has the line of its own key or list entry', async (talos) => {
-  const patch = 'machine:\n  kubelet:\n    extraArgs:\n      v: "2"\n      node-status-max-images: "2"\n    clusterDNS:\n      - 10.96.0.10\n      - 10.96.0.53\n';
-  const files = { 'cluster.yaml': `${SOUND.replace('v1.13.9', talos).replace('  vip:', '  kubePrism: { enabled: false }\n  vip:')}patches: [kubelet.yaml]\n`, 'kubelet.yaml': patch };
+  const patch =
+    'machine:\n  kubelet:\n    extraArgs:\n      v: "2"\n      node-status-max-images: "2"\n    clusterDNS:\n      - 10.96.0.10\n      - 10.96.0.53\n';
+  const files = {
+    'cluster.yaml': `${SOUND.replace('v1.13.9', talos).replace('  vip:', '  kubePrism: { enabled: false }\n  vip:')}patches: [kubelet.yaml]\n`,
+    'kubelet.yaml': patch,
+  };
 
   const settings = settingsOfFile(await input(files, 'cp-1'));
 
   const lineOf = (end: string) =>
     settings.flatMap(({ path, where }) => (path.endsWith(end) ? `${where.file}:${where.line}` : [])).join();
   expect(settings.find(({ document, path }) => /kubeprism/i.test(document + path))?.where.line).toBe(9);
-  expect(['max-images', 'clusterDNS[1]', 'gateway'].map(lineOf)).toEqual(['kubelet.yaml:5', 'kubelet.yaml:8', 'cluster.yaml:8']);
+  expect(['max-images', 'clusterDNS[1]', 'gateway'].map(lineOf)).toEqual([
+    'kubelet.yaml:5',
+    'kubelet.yaml:8',
+    'cluster.yaml:8',
+  ]);
 });

@@ -131,10 +131,9 @@ export function settingsOfFile(input: RenderInput): readonly FileSetting[] {
       const document = { kind, ...(name !== undefined && { name }) };
       const layer = findSourceLayer(replayed, document, keys);
       if (layer === undefined || layer.kind === 'talos') return [];
-      const source = snapshots.findLast(
-        (_, index) => String(valueIn(snapshots[index - 1], document, keys)) !== value,
-      );
-      const exact = layer.kind === 'patch' ? source?.findValue?.(document, keys, value) : ownKey(input, layer.key, [kind, ...keys]);
+      const source = snapshots.findLast((_, index) => String(valueIn(snapshots[index - 1], document, keys)) !== value);
+      const exact =
+        layer.kind === 'patch' ? source?.findValue?.(document, keys, value) : ownKey(input, layer.key, [kind, ...keys]);
       const where = exact ?? layer.origin?.where;
       const path = keys
         .map((key) => (typeof key === 'number' ? `[${key}]` : `.${key}`))
@@ -154,7 +153,9 @@ function deletedDocuments(replayed: Replay): readonly FileSetting[] {
     if (valueIn(snapshots.at(-1), document, []) !== undefined) return [];
     const layer = findSourceLayer(replayed, document, []);
     const where = layer?.kind === 'talos' ? undefined : layer?.origin?.where;
-    return where === undefined ? [] : { document: name === undefined ? kind : `${kind}/${name}`, path: '', value: '', where };
+    return where === undefined
+      ? []
+      : { document: name === undefined ? kind : `${kind}/${name}`, path: '', value: '', where };
   });
 }
 

@@ -22,12 +22,19 @@ interface Fault {
 const MANIFEST_LINE = 'k8s.ExtraManifestController error downloading "https://a.test/b.yaml": bad response code: 401';
 
 const FAULTS = {
-  'kubelet-bad-setting': { on: 'w-1', patch: 'machine:\n  kubelet:\n    extraArgs:\n      v: "2"\n      max-pods: many' },
+  'kubelet-bad-setting': {
+    on: 'w-1',
+    patch: 'machine:\n  kubelet:\n    extraArgs:\n      v: "2"\n      max-pods: many',
+  },
   'control-plane-bad-argument': {
     on: 'cp-1',
     patch: 'cluster:\n  apiServer:\n    extraArgs:\n      insecure-port: "0"',
   },
-  'etcd-bad-argument': { on: 'cp-1', patch: 'cluster:\n  etcd:\n    extraArgs:\n      no-such-flag: "1"', needsReboot: true },
+  'etcd-bad-argument': {
+    on: 'cp-1',
+    patch: 'cluster:\n  etcd:\n    extraArgs:\n      no-such-flag: "1"',
+    needsReboot: true,
+  },
   'forwarding-off': {
     on: 'w-1',
     patch: 'machine:\n  sysctls:\n    net.ipv4.ip_forward: "0"',
@@ -38,7 +45,17 @@ const FAULTS = {
     patch: 'machine:\n  kubelet:\n    clusterDNS:\n      - 10.96.0.53',
     symptom: all(
       node({ podDns: { servers: ['10.96.0.53'], domain: '' } }),
-      kube({ services: [{ name: 'kube-system/kube-dns', clusterIps: ['10.96.0.10'], ready: ['10.244.0.2'], podNodes: [], ports: [{ port: '53/UDP' }] }] }),
+      kube({
+        services: [
+          {
+            name: 'kube-system/kube-dns',
+            clusterIps: ['10.96.0.10'],
+            ready: ['10.244.0.2'],
+            podNodes: [],
+            ports: [{ port: '53/UDP' }],
+          },
+        ],
+      }),
     ),
   },
   'manifest-fails': {
@@ -53,9 +70,11 @@ const FAULTS = {
   },
   'system-pod-errors': {
     on: 'cp-1',
-    patch: 'cluster:\n  apiServer:\n    extraArgs:\n      oidc-client-id: kubernetes\n      oidc-issuer-url: https://id.test/realms/a',
+    patch:
+      'cluster:\n  apiServer:\n    extraArgs:\n      oidc-client-id: kubernetes\n      oidc-issuer-url: https://id.test/realms/a',
     symptom: (evidence) => {
-      const text = 'oidc authenticator: initializing plugin: Get "https://id.test/realms/a/.well-known/openid-configuration": connection refused';
+      const text =
+        'oidc authenticator: initializing plugin: Get "https://id.test/realms/a/.well-known/openid-configuration": connection refused';
       evidence.kubernetes.issuerErrors = [{ node: 'cp-1', at: evidence.at + 10_000, text }];
     },
   },
@@ -86,7 +105,11 @@ function askDoctor(world: OperatorWorld, ...names: readonly Name[]): Promise<rea
   return world.using(async (opened) => {
     const [{ signal }, { sessions }] = [new AbortController(), opened];
     const { evidence: basics } = await opened.status(signal);
-    const evidence = await gatherEvidence(basics, { sessions, clock: world.clock, findings: [], onSecrets() {} }, signal);
+    const evidence = await gatherEvidence(
+      basics,
+      { sessions, clock: world.clock, findings: [], onSecrets() {} },
+      signal,
+    );
     for (const name of names) (FAULTS[name] as Fault).symptom?.(evidence);
     return diagnose(await withOrigins(evidence, { ...world, sessions }, signal));
   });
@@ -158,7 +181,9 @@ test.each(onBoth)('Talos $talos: the line and the printed command cure $name by 
 
     const cause = (await askDoctor(faulty, name)).find(({ rule }) => rule === name);
 
-    expect(cause?.remedy).toMatch(new RegExp(`^The cluster file sets \\S+ \\(cluster.yaml:${text.split('\n').length - 1}\\)\\. `));
+    expect(cause?.remedy).toMatch(
+      new RegExp(`^The cluster file sets \\S+ \\(cluster.yaml:${text.split('\n').length - 1}\\)\\. `),
+    );
     await follow(world, sound, cause);
   }),
 );
@@ -180,7 +205,8 @@ test.each<[Shape, Name, Name]>([
 
 test('a hand edit of a key that the file sets needs no --prune, unless a staged config is in the way', () =>
   withCluster(SMALL, async (world, sound) => {
-    const withPods = (count: string) => withPatches(sound, `machine: { kubelet: { extraArgs: { max-pods: "${count}" } } }`);
+    const withPods = (count: string) =>
+      withPatches(sound, `machine: { kubelet: { extraArgs: { max-pods: "${count}" } } }`);
     const own = await operatorWorld(withPods('120'), { inside: world });
     await own.apply();
     const breakIt = () => send(world, withPods('many'), 'w-1', 'no-reboot').then(() => world.clock.advance(120_000));
@@ -214,12 +240,19 @@ test("the printed commands undo an edit of one of Talos' objects", () =>
     const place = { apiVersion: 'v1', plural: 'configmaps', namespace: 'kube-system', name: 'coredns' };
     const read = () => world.withKubernetes(({ objects }) => objects.get(place));
     const before = await read();
-    const edited = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'coredns' }, data: { Corefile: '.:53 { kubernetes a.test }' } };
+    const edited = {
+      apiVersion: 'v1',
+      kind: 'ConfigMap',
+      metadata: { name: 'coredns' },
+      data: { Corefile: '.:53 { kubernetes a.test }' },
+    };
     await world.withKubernetes(({ objects }) => objects.apply(place, edited, { manager: 'kubectl', force: true }));
 
     const [cause] = await askDoctor(world);
 
-    expect(cause?.remedy).toMatch(/^ConfigMap kube-system\/coredns was edited by kubectl\. .* -n kube-system delete configmap\/coredns`, then/);
+    expect(cause?.remedy).toMatch(
+      /^ConfigMap kube-system\/coredns was edited by kubectl\. .* -n kube-system delete configmap\/coredns`, then/,
+    );
     await world.withKubernetes(({ objects }) => objects.remove(place, before?.metadata.uid ?? ''));
     await follow(world, sound, cause);
     expect((await read())?.['data']).toEqual(before?.['data']);

@@ -26,7 +26,9 @@ interface Sources extends Pick<GatherOptions, 'sessions'> {
 export async function withOrigins(evidence: Evidence, sources: Sources, signal: AbortSignal): Promise<Evidence> {
   const questions = findProblems(evidence).map((problem) => questionOf(problem, evidence));
   const nodes = evidence.nodes.map((node) => {
-    const own = questions.filter((one) => (one.patterns.length > 0 || one.readsManifests) && one.nodes.includes(node.name));
+    const own = questions.filter(
+      (one) => (one.patterns.length > 0 || one.readsManifests) && one.nodes.includes(node.name),
+    );
     const spec = sources.cluster.nodes.find(({ name }) => name === node.name);
     if (spec === undefined || own.length === 0) return node;
     return { ...node, wanted: { ...node.wanted, settings: fileSettings(spec, own, sources) } };
@@ -53,7 +55,10 @@ function fileSettings(
       where: `${where.file}:${where.line}`,
       ...(hasSecret && { hasSecret }),
       ...(isManifest && { objects: objectsIn(value) }),
-      ...optional('value', isInlineManifest(place) ? undefined : quotedPart(asking.map(({ text }) => text).join('\n'), value)),
+      ...optional(
+        'value',
+        isInlineManifest(place) ? undefined : quotedPart(asking.map(({ text }) => text).join('\n'), value),
+      ),
     };
   });
 }

@@ -24,7 +24,9 @@ test.each([
 });
 
 test('no rule prints a command that depends on a current context, except for a node without a config', () => {
-  const commands = RULES.flatMap(({ remedy }) => remedy).flatMap((part) => (typeof part === 'object' ? [part.argv] : []));
+  const commands = RULES.flatMap(({ remedy }) => remedy).flatMap((part) =>
+    typeof part === 'object' ? [part.argv] : [],
+  );
 
   const unbound = commands.filter((argv) => {
     const line = commandFor(argv.join(' '), 'b.yaml');

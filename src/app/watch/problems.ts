@@ -196,7 +196,10 @@ function nodeProblems(
   if (known === undefined || known?.ready === true || known?.waitsForCni === true) return [];
   const why = known === null ? 'Kubernetes has no Node for it' : known.why;
   // Another fault of the node need not be why it is not Ready.
-  const reason = causeOf(result.causes, ({ rule, nodes }) => /^node-not-(ready|registered)$/.test(rule) && nodes.includes(node));
+  const reason = causeOf(
+    result.causes,
+    ({ rule, nodes }) => /^node-not-(ready|registered)$/.test(rule) && nodes.includes(node),
+  );
   return [{ ...about, cause: reason?.rule, name: 'NodeNotReady', summary: `${node} is not Ready: ${why}` }];
 }
 

@@ -46,8 +46,11 @@ function renderFault({ nodes, message }: Fault): string {
 }
 
 export function renderRule({ id, title, why, remedy, settings = [] }: Rule, colours: Colours): string {
-  const origin = settings.length === 0 ? [] : '  `ichor doctor` tells whether the setting is from the file or a hand edit.';
-  return [`${colours.bold(title)} ${colours.dim(`[${id}]`)}`, `  ${why}`, `  Fix: ${remedyText(remedy)}`, origin].flat().join('\n');
+  const origin =
+    settings.length === 0 ? [] : '  `ichor doctor` tells whether the setting is from the file or a hand edit.';
+  return [`${colours.bold(title)} ${colours.dim(`[${id}]`)}`, `  ${why}`, `  Fix: ${remedyText(remedy)}`, origin]
+    .flat()
+    .join('\n');
 }
 
 export function renderSymptom({ id, title, causes }: NetbootSymptom): string {

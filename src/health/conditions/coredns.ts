@@ -22,7 +22,8 @@ export const coreDns: HealthCheck = {
         return waiting(
           `the cluster has no DNS server at ${own.unserved}, the kubelet's \`clusterDNS\`, so pods resolve no names: ${dns === undefined ? 'turn CoreDNS on' : 'correct that address'}, or install your own`,
         );
-      if (own !== undefined && !own.servers.some(({ metadata }) => metadata.name === dns?.name)) return skipped(OWN_SERVER);
+      if (own !== undefined && !own.servers.some(({ metadata }) => metadata.name === dns?.name))
+        return skipped(OWN_SERVER);
       if (dns === undefined) {
         const { servers } = await readDnsServers(session.objects, input.dns, input.signal);
         return servers.length > 0

@@ -26,7 +26,10 @@ export interface Upkeep {
   readonly certificates: readonly Expiry[];
 }
 
-export interface ObservedState extends Pick<Evidence, 'conditions' | 'findings' | 'run' | 'kubernetesUpgrade' | 'closedWindows'> {
+export interface ObservedState extends Pick<
+  Evidence,
+  'conditions' | 'findings' | 'run' | 'kubernetesUpgrade' | 'closedWindows'
+> {
   readonly observation: Observation;
   readonly upkeep?: Upkeep | undefined;
 }
@@ -69,7 +72,10 @@ export async function gatherBasics(
   const [all, kubernetes] = await Promise.all([
     Promise.all(nodes),
     input.kubernetes.kind === 'open'
-      ? readSystemWorkloads({ session: input.kubernetes.session, signal, onUnread: onUnread('Kubernetes') }, runningDns(input, observation))
+      ? readSystemWorkloads(
+          { session: input.kubernetes.session, signal, onUnread: onUnread('Kubernetes') },
+          runningDns(input, observation),
+        )
       : undefined,
   ]);
   return {

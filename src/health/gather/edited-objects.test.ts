@@ -7,7 +7,12 @@ const template = (fields: object) => spec({ 'f:template': fields });
 test.each<[string, string, object, boolean]>([
   ['a Corefile', 'kubectl-edit', { 'f:data': { 'f:Corefile': {} } }, true],
   ['a node selector', 'kubectl-patch', template({ 'f:spec': { 'f:nodeSelector': {} } }), true],
-  ['a restart', 'kubectl-rollout', template({ 'f:metadata': { 'f:annotations': { '.': {}, 'f:restartedAt': {} } } }), false],
+  [
+    'a restart',
+    'kubectl-rollout',
+    template({ 'f:metadata': { 'f:annotations': { '.': {}, 'f:restartedAt': {} } } }),
+    false,
+  ],
   ['a number of replicas', 'kubectl', spec({ 'f:replicas': {} }), false],
   ['a label', 'kubectl-label', { 'f:metadata': { 'f:labels': { 'f:a': {} } } }, false],
   ['an update by talosctl', 'talosctl', template({ 'f:spec': {} }), false],

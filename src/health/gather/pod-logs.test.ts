@@ -12,7 +12,10 @@ test.each([
   ['a replaced API server', 20, 10, false],
 ])('whether an unreachable issuer in the log of %s is a fault', async (...[, lineAgeS, podAgeS, isFault]) => {
   const creationTimestamp = new Date(NOW - podAgeS * 1_000).toISOString();
-  const pod = { metadata: { namespace: 'kube-system', name: 'kube-apiserver-cp-1', creationTimestamp }, spec: { nodeName: 'cp-1' } };
+  const pod = {
+    metadata: { namespace: 'kube-system', name: 'kube-apiserver-cp-1', creationTimestamp },
+    spec: { nodeName: 'cp-1' },
+  };
   const source = { list: async () => [pod], podLog: async () => [{ at: NOW - lineAgeS * 1_000, text: LINE }] };
 
   const causes = diagnose(evidenceWith(kube(await readIssuerErrors(source as never))));

@@ -32,7 +32,9 @@ export async function readServices({ list, now }: KubernetesSource): Promise<Par
   return {
     webhooks,
     services: services
-      .filter((service) => service.metadata.namespace === 'kube-system' || used.has(nameOf(service)) || hasDnsPort(service))
+      .filter(
+        (service) => service.metadata.namespace === 'kube-system' || used.has(nameOf(service)) || hasDnsPort(service),
+      )
       .map((service) => serviceOf(service, slices, pods, now)),
   };
 }

@@ -20,7 +20,10 @@ export async function readWorkloads(
   signal: AbortSignal,
   dns?: ClusterDns,
 ): Promise<Pick<KubernetesEvidence, 'unreadyWorkloads' | 'whyNoDns' | 'ownDns'>> {
-  const [found, slices] = await Promise.all([readDnsServers(objects, dns, signal), objects.list(DNS_SLICES, { signal })]);
+  const [found, slices] = await Promise.all([
+    readDnsServers(objects, dns, signal),
+    objects.list(DNS_SLICES, { signal }),
+  ]);
   const { workloads, servers, service } = found;
   return {
     unreadyWorkloads: workloads
@@ -48,7 +51,10 @@ function stateOf(workload: LiveObject): UnreadyWorkload {
 }
 
 /** `talosSlices` are the endpoints of the Service kube-dns. */
-function whyNoDns({ servers: all, service, unserved }: DnsServers, talosSlices: readonly LiveObject[]): string | undefined {
+function whyNoDns(
+  { servers: all, service, unserved }: DnsServers,
+  talosSlices: readonly LiveObject[],
+): string | undefined {
   if (unserved !== undefined) return `no Service has ${unserved}, the kubelet's \`clusterDNS\``;
   const servers = all.map(stateOf);
   // The endpoints of a Service may be written by hand, or be pods without a workload.

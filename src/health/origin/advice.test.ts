@@ -1,5 +1,18 @@
 import { expect, test } from 'vitest';
-import { all, cluster, evidenceWith, facts, inside, kube, node, planes, pod, port, problem, type Change } from '../../../test/support/doctor-evidence.ts';
+import {
+  all,
+  cluster,
+  evidenceWith,
+  facts,
+  inside,
+  kube,
+  node,
+  planes,
+  pod,
+  port,
+  problem,
+  type Change,
+} from '../../../test/support/doctor-evidence.ts';
 import { effectOf } from '../../talos/change-effects.ts';
 import { TABLE_TEXTS } from '../../talos/documents/table-texts.ts';
 import { diagnose } from '../diagnose.ts';
@@ -10,9 +23,13 @@ import { pathOf } from './trace.ts';
 
 test('every rule whose fix is an edit of the file says which settings or objects can be at fault', () => {
   const silent = RULES.filter(({ find, settings, objects }) => find && !settings && !objects).filter(({ remedy }) =>
-    [remedy].flat().some((part) =>
-      typeof part === 'string' ? /\b(file|patch(es)?|config)\b/.test(part) : part.role === 'conditional' && part.argv[1] === 'apply',
-    ),
+    [remedy]
+      .flat()
+      .some((part) =>
+        typeof part === 'string'
+          ? /\b(file|patch(es)?|config)\b/.test(part)
+          : part.role === 'conditional' && part.argv[1] === 'apply',
+      ),
   );
 
   expect(silent.map(({ id }) => id)).toEqual([]);
@@ -28,8 +45,14 @@ test("every setting that a rule names is one of Talos'", () => {
   const words = new Set(TABLE_TEXTS['1.14'].split(/\W+/));
   const unknown = RULES.flatMap(({ settings = [] }) => settings.map(pathOf)).filter(({ document, path }) => {
     // Arguments, sysctls and the kubelet's own config have free keys.
-    const keys = path.replace(/\b(extraArgs|extraConfig|config|sysctls|params)\..*/, '$1').split('.').filter(Boolean);
-    return keys.some((key) => !words.has(key)) || effectOf({ document, path, change: 'changed' }, 'v1.14.1').kind === 'unknown';
+    const keys = path
+      .replace(/\b(extraArgs|extraConfig|config|sysctls|params)\..*/, '$1')
+      .split('.')
+      .filter(Boolean);
+    return (
+      keys.some((key) => !words.has(key)) ||
+      effectOf({ document, path, change: 'changed' }, 'v1.14.1').kind === 'unknown'
+    );
   });
 
   expect(unknown).toEqual([]);
@@ -55,39 +78,102 @@ const differsOn = (name: string, ...differences: readonly (readonly [string, obj
   );
 const differs = (...differences: readonly (readonly [string, object?])[]): Change => differsOn('w-1', ...differences);
 const inFileOf = (name: string, ...settings: readonly (readonly [string, object?])[]): Change =>
-  inside('wanted', { settings: settings.map(([setting, more], index) => ({ ...placeOf(setting), where: `cluster.yaml:${17 + index}`, ...more })) }, name);
+  inside(
+    'wanted',
+    {
+      settings: settings.map(([setting, more], index) => ({
+        ...placeOf(setting),
+        where: `cluster.yaml:${17 + index}`,
+        ...more,
+      })),
+    },
+    name,
+  );
 const inFile = (...settings: readonly (readonly [string, object?])[]): Change => inFileOf('w-1', ...settings);
 /** As the doctor has it for nodes that match a file without such settings. */
-const examined = all(planes((name) => all(differsOn(name), inFileOf(name))), differs(), inFile());
+const examined = all(
+  planes((name) => all(differsOn(name), inFileOf(name))),
+  differs(),
+  inFile(),
+);
 
 const WHOLE = { from: undefined };
 const corednsDown = (message: string): Change =>
-  all(kube({ workloads: [{ name: 'coredns', desired: 2, ready: 0 }] }), pod('kube-system/coredns-1', 'CrashLoopBackOff', message));
-const edited = (object: string, more = {}): Change => cluster({ changedObjects: [{ object, editedBy: 'kubectl-edit', ...more }] });
+  all(
+    kube({ workloads: [{ name: 'coredns', desired: 2, ready: 0 }] }),
+    pod('kube-system/coredns-1', 'CrashLoopBackOff', message),
+  );
+const edited = (object: string, more = {}): Change =>
+  cluster({ changedObjects: [{ object, editedBy: 'kubectl-edit', ...more }] });
 const kubeletImage = (from: string, to: string): Change =>
   all(
     problem('pull', `failed to resolve reference "a.test/kubelet:${from}": not found`),
-    differs(['machine.kubelet.image', { change: 'changed', from: `a.test/kubelet:${from}`, to: `a.test/kubelet:${to}` }]),
+    differs([
+      'machine.kubelet.image',
+      { change: 'changed', from: `a.test/kubelet:${from}`, to: `a.test/kubelet:${to}` },
+    ]),
   );
 const CILIUM = { addon: { name: 'cni', product: 'cilium' } };
 const ciliumCrashes = pod('kube-system/cilium-x7k2p', 'CrashLoopBackOff', 'fatal');
-const quota = kube({ refusals: [{ object: 'Deployment a/b', by: 'controller', message: 'exceeded quota: small, used' }] });
+const quota = kube({
+  refusals: [{ object: 'Deployment a/b', by: 'controller', message: 'exceeded quota: small, used' }],
+});
 
 test.each<[string, string, Change, RegExp]>([
-  ['in the file', 'forwarding-off', all(off, inFile([FORWARD])), /^The cluster file sets .*ip_forward` \(cluster.yaml:17\).* `ichor apply`\.$/],
-  ['a hand edit', 'forwarding-off', all(off, differs([FORWARD])), /`ichor apply --prune`, which removes it and nothing else\.$/],
-  ['a document added by hand', 'forwarding-off', all(off, differs(['SysctlConfig', WHOLE])), /not have `SysctlConfig`.*--prune/],
+  [
+    'in the file',
+    'forwarding-off',
+    all(off, inFile([FORWARD])),
+    /^The cluster file sets .*ip_forward` \(cluster.yaml:17\).* `ichor apply`\.$/,
+  ],
+  [
+    'a hand edit',
+    'forwarding-off',
+    all(off, differs([FORWARD])),
+    /`ichor apply --prune`, which removes it and nothing else\.$/,
+  ],
+  [
+    'a document added by hand',
+    'forwarding-off',
+    all(off, differs(['SysctlConfig', WHOLE])),
+    /not have `SysctlConfig`.*--prune/,
+  ],
   [
     'a hand edit beside another one',
     'forwarding-off',
     all(off, differs([FORWARD], ['machine.env.A'], ['machine.env.B', { mayGo: true }])),
     /`ichor apply --prune`.*also removes `machine.env.A` from w-1:/,
   ],
-  ['a hand edit beside one on another node', 'forwarding-off', all(off, differs([FORWARD]), differsOn('cp-1', ['machine.env.A'])), /--prune --node w-1`.*nothing else/],
-  ['a hand edit while another node is down', 'forwarding-off', all(off, differs([FORWARD]), port('no-host', 'cp-3')), /--prune --node w-1`/],
-  ['deleted from the file', 'forwarding-off', all(off, differs([FORWARD, { mayGo: true }])), /`ichor apply`, which removes it/],
-  ["the file's key, overwritten by hand", 'forwarding-off', all(off, inFile([FORWARD]), differs([FORWARD, { change: 'changed', to: '1' }])), /`ichor apply`, which corrects it\.$/],
-  ["a default of Talos, overwritten by hand", 'forwarding-off', all(off, differs([FORWARD, { change: 'changed', isDefault: true }])), /`ichor apply`, which corrects it/],
+  [
+    'a hand edit beside one on another node',
+    'forwarding-off',
+    all(off, differs([FORWARD]), differsOn('cp-1', ['machine.env.A'])),
+    /--prune --node w-1`.*nothing else/,
+  ],
+  [
+    'a hand edit while another node is down',
+    'forwarding-off',
+    all(off, differs([FORWARD]), port('no-host', 'cp-3')),
+    /--prune --node w-1`/,
+  ],
+  [
+    'deleted from the file',
+    'forwarding-off',
+    all(off, differs([FORWARD, { mayGo: true }])),
+    /`ichor apply`, which removes it/,
+  ],
+  [
+    "the file's key, overwritten by hand",
+    'forwarding-off',
+    all(off, inFile([FORWARD]), differs([FORWARD, { change: 'changed', to: '1' }])),
+    /`ichor apply`, which corrects it\.$/,
+  ],
+  [
+    'a default of Talos, overwritten by hand',
+    'forwarding-off',
+    all(off, differs([FORWARD, { change: 'changed', isDefault: true }])),
+    /`ichor apply`, which corrects it/,
+  ],
   ['in no config', 'forwarding-off', off, /^No config sets it/],
   [
     'in the file, beside an innocent hand edit',
@@ -110,21 +196,91 @@ test.each<[string, string, Change, RegExp]>([
   [
     'in the file with a secret, which only seems to differ',
     'kubelet-bad-setting',
-    all(refused, inFile(['machine.kubelet.extraArgs.pods', { hasSecret: true }]), differs(['machine.kubelet.extraArgs.pods', { change: 'changed', to: '1500' }])),
+    all(
+      refused,
+      inFile(['machine.kubelet.extraArgs.pods', { hasSecret: true }]),
+      differs(['machine.kubelet.extraArgs.pods', { change: 'changed', to: '1500' }]),
+    ),
     /^The cluster file sets/,
   ],
-  ['a hand edit that no run undoes', 'duplicate-hostname', all(inside('facts.identity', { hostname: 'cp-1' }), differs(['HostnameConfig.hostname', { change: 'changed', from: 'cp-1' }])), /`ichor plan` shows/],
-  ['one of two hand edits', 'forwarding-off', all(off, refused, differs([FORWARD], ['machine.kubelet.extraArgs.pods'])), /--prune`, which removes it\. That run also undoes `machine.kubelet.extraArgs.pods`, for another problem\.$/],
-  ['a hand edit that its rule does not list', 'node-not-ready', all(notReady, differs(['machine.udev.rules'])), /shows the kubelet log\. .*`ichor apply --prune --confirm reboot:w-1`/],
-  ['an image that was set by hand', 'image-not-found', kubeletImage('v1.36.33', 'v1.36.3'), /`ichor talosctl w-1 -- patch machineconfig --patch '\{"machine":\{"kubelet":\{"image":"a.test\/kubelet:v1.36.3"\}\}\}'`/],
-  ['the running image, before an upgrade', 'image-not-found', kubeletImage('v1.36.3', 'v1.36.4'), /^Correct the image[^`]*$/],
-  ["a pod's image, beside a pending upgrade", 'image-not-found', all(pod('a/b', 'ErrImagePull', 'failed to resolve reference "c": not found'), differs(['machine.kubelet.image', { change: 'changed', from: 'kubelet:v1' }])), /^Correct the image[^`]*$/],
-  ["an edit of Talos' Corefile", 'coredns-down', all(corednsDown('Corefile:3 - Error'), edited('ConfigMap kube-system/coredns')), /delete configmap\/coredns`, then `ichor apply`\. To keep the edit instead: Correct the Corefile/],
-  ['something else than an edited Corefile', 'coredns-down', all(corednsDown('panic'), edited('ConfigMap kube-system/coredns')), /^`kubectl -n kube-system describe/],
-  ["an edit of an add-on's object", 'cni-fails', all(ciliumCrashes, edited('ConfigMap kube-system/cilium-config', CILIUM)), /run `ichor apply --confirm overwrite:addon\/cni`/],
-  ["an add-on's deleted object", 'cni-fails', all(ciliumCrashes, edited('ClusterRole cilium', { ...CILIUM, editedBy: undefined })), /^The cluster lacks ClusterRole cilium\. Run `ichor apply`/],
-  ["a user's object", 'pods-refused', all(quota, differs(['machine.env.A'])), /`kubectl -n a delete resourcequota\/small`\. `kubectl -n a rollout restart deployment\/b`[^`]*$/],
-  ['an object of an inline manifest', 'pods-refused', all(quota, inFileOf('cp-1', ['cluster.inlineManifests[0].contents', { objects: ['ResourceQuota a/small'] }])), /delete resourcequota\/small`.*\(cluster.yaml:17\)/],
+  [
+    'a hand edit that no run undoes',
+    'duplicate-hostname',
+    all(
+      inside('facts.identity', { hostname: 'cp-1' }),
+      differs(['HostnameConfig.hostname', { change: 'changed', from: 'cp-1' }]),
+    ),
+    /`ichor plan` shows/,
+  ],
+  [
+    'one of two hand edits',
+    'forwarding-off',
+    all(off, refused, differs([FORWARD], ['machine.kubelet.extraArgs.pods'])),
+    /--prune`, which removes it\. That run also undoes `machine.kubelet.extraArgs.pods`, for another problem\.$/,
+  ],
+  [
+    'a hand edit that its rule does not list',
+    'node-not-ready',
+    all(notReady, differs(['machine.udev.rules'])),
+    /shows the kubelet log\. .*`ichor apply --prune --confirm reboot:w-1`/,
+  ],
+  [
+    'an image that was set by hand',
+    'image-not-found',
+    kubeletImage('v1.36.33', 'v1.36.3'),
+    /`ichor talosctl w-1 -- patch machineconfig --patch '\{"machine":\{"kubelet":\{"image":"a.test\/kubelet:v1.36.3"\}\}\}'`/,
+  ],
+  [
+    'the running image, before an upgrade',
+    'image-not-found',
+    kubeletImage('v1.36.3', 'v1.36.4'),
+    /^Correct the image[^`]*$/,
+  ],
+  [
+    "a pod's image, beside a pending upgrade",
+    'image-not-found',
+    all(
+      pod('a/b', 'ErrImagePull', 'failed to resolve reference "c": not found'),
+      differs(['machine.kubelet.image', { change: 'changed', from: 'kubelet:v1' }]),
+    ),
+    /^Correct the image[^`]*$/,
+  ],
+  [
+    "an edit of Talos' Corefile",
+    'coredns-down',
+    all(corednsDown('Corefile:3 - Error'), edited('ConfigMap kube-system/coredns')),
+    /delete configmap\/coredns`, then `ichor apply`\. To keep the edit instead: Correct the Corefile/,
+  ],
+  [
+    'something else than an edited Corefile',
+    'coredns-down',
+    all(corednsDown('panic'), edited('ConfigMap kube-system/coredns')),
+    /^`kubectl -n kube-system describe/,
+  ],
+  [
+    "an edit of an add-on's object",
+    'cni-fails',
+    all(ciliumCrashes, edited('ConfigMap kube-system/cilium-config', CILIUM)),
+    /run `ichor apply --confirm overwrite:addon\/cni`/,
+  ],
+  [
+    "an add-on's deleted object",
+    'cni-fails',
+    all(ciliumCrashes, edited('ClusterRole cilium', { ...CILIUM, editedBy: undefined })),
+    /^The cluster lacks ClusterRole cilium\. Run `ichor apply`/,
+  ],
+  [
+    "a user's object",
+    'pods-refused',
+    all(quota, differs(['machine.env.A'])),
+    /`kubectl -n a delete resourcequota\/small`\. `kubectl -n a rollout restart deployment\/b`[^`]*$/,
+  ],
+  [
+    'an object of an inline manifest',
+    'pods-refused',
+    all(quota, inFileOf('cp-1', ['cluster.inlineManifests[0].contents', { objects: ['ResourceQuota a/small'] }])),
+    /delete resourcequota\/small`.*\(cluster.yaml:17\)/,
+  ],
 ])('a cause that is %s gets its own advice', (...[, rule, change, remedy]) => {
   expect(diagnose(evidenceWith(examined, change)).find((cause) => cause.rule === rule)?.remedy).toMatch(remedy);
 });

@@ -75,7 +75,11 @@ function forDrift(traced: Traced): Parts {
   if (patches.length > 0)
     return [lead, ...patches.flatMap((patch, index) => [index === 0 ? ' Run ' : ' and ', patch]), `.${rest}`];
   if (!drifted.some(canUndo))
-    return [`${lead} A run does not simply undo that. `, inspect('ichor plan'), ` shows both values, and what it takes.${rest}`];
+    return [
+      `${lead} A run does not simply undo that. `,
+      inspect('ichor plan'),
+      ` shows both values, and what it takes.${rest}`,
+    ];
   const undo = undoOf({ ...elsewhere, drifted: [...drifted.filter(canUndo), ...elsewhere.drifted] }, evidence);
   const effects = sideEffects(undo, traced);
   const isAll = undo.alsoPruned === '' && effects === '';
@@ -106,14 +110,22 @@ function withFlags(remedy: Parts, traced: Traced): Parts {
   if (!remedy.some(isApply) || (settings.length === 0 && rule.objects === undefined)) return remedy;
   const { nodes: names } = questionOf(problem, evidence);
   // If the file has no such setting yet, the rule's first one is what the user adds.
-  const added = settings.slice(0, 1).flatMap((pattern) =>
-    evidence.nodes
-      .filter(({ name, isControlPlane }) => names.includes(name) && (isControlPlane || !pathOf(pattern).path.startsWith('cluster.')))
-      .map(({ name: node }) => ({ ...pathOf(pattern), node })),
-  );
+  const added = settings
+    .slice(0, 1)
+    .flatMap((pattern) =>
+      evidence.nodes
+        .filter(
+          ({ name, isControlPlane }) =>
+            names.includes(name) && (isControlPlane || !pathOf(pattern).path.startsWith('cluster.')),
+        )
+        .map(({ name: node }) => ({ ...pathOf(pattern), node })),
+    );
   const edited = [...(written.length > 0 ? written : added), ...elsewhere.edited];
   const undo = undoOf({ drifted: elsewhere.drifted, edited }, evidence);
-  return [...remedy.map((part) => (isApply(part) ? { ...undo.command, role: part.role } : part)), sideEffects(undo, traced)];
+  return [
+    ...remedy.map((part) => (isApply(part) ? { ...undo.command, role: part.role } : part)),
+    sideEffects(undo, traced),
+  ];
 }
 
 /** A run restores a deleted object of Talos' manifests, but leaves an edited one alone. */
@@ -191,6 +203,9 @@ function placesOf(written: readonly Written[]): string {
   const isNamed = ({ document }: Written): boolean => document.includes('/');
   const firsts = (all: readonly Written[], keyOf: (one: Written) => string): readonly Written[] =>
     [...groupBy(all, keyOf).values()].map(([first]) => first);
-  const places = [...written.filter((one) => !isNamed(one)), ...firsts(written.filter(isNamed), ({ document }) => document)];
+  const places = [
+    ...written.filter((one) => !isNamed(one)),
+    ...firsts(written.filter(isNamed), ({ document }) => document),
+  ];
   return listed(firsts(places, ({ where }) => where).map((one) => `\`${settingName(one)}\` (${one.where})`));
 }

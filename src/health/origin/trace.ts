@@ -73,7 +73,9 @@ function partsOf(problem: Problem): readonly (typeof TALOS_PARTS)[keyof typeof T
 }
 
 function wordsOf(problem: Problem): string {
-  return problem.flatMap(({ message = '', evidence, workloads = [] }) => [message, ...evidence, ...workloads]).join('\n');
+  return problem
+    .flatMap(({ message = '', evidence, workloads = [] }) => [message, ...evidence, ...workloads])
+    .join('\n');
 }
 
 export function pathOf(pattern: SettingPattern): Place {
@@ -147,11 +149,13 @@ export function driftOn({ name: node, facts, wanted }: NodeEvidence): readonly D
     !needsPrune(one) &&
     (wanted.settings?.some((setting) => setting.hasSecret === true && overlaps(one, listOf(setting))) ??
       (one.change === 'changed' && one.to === SECRET));
-  return (facts.config?.differences ?? [])
-    .filter((one) => one.isInert !== true && !isSample(one))
-    // A kubelet reads its taints only when it registers, so a run leaves them in its config.
-    .filter(({ path }) => !path.includes('registerWithTaints'))
-    .map((one) => ({ ...one, node }));
+  return (
+    (facts.config?.differences ?? [])
+      .filter((one) => one.isInert !== true && !isSample(one))
+      // A kubelet reads its taints only when it registers, so a run leaves them in its config.
+      .filter(({ path }) => !path.includes('registerWithTaints'))
+      .map((one) => ({ ...one, node }))
+  );
 }
 
 /** A list entry with another value is another entry, so its whole list is uncertain. */
@@ -162,10 +166,11 @@ function listOf({ document, path }: Place): Place {
 function writtenOn(node: NodeEvidence): readonly Written[] {
   const lacked = driftOn(node).filter(({ change }) => change !== 'removed');
   return (node.wanted.settings ?? [])
-    .filter((setting) => !lacked.some((one) => one.document === setting.document && isWithinPath(setting.path, one.path)))
+    .filter(
+      (setting) => !lacked.some((one) => one.document === setting.document && isWithinPath(setting.path, one.path)),
+    )
     .map((setting) => ({ ...setting, node: node.name }));
 }
-
 
 function changedObjects(problem: Problem, { changedObjects: all = [] }: Evidence): readonly ChangedObject[] {
   const [{ rule, objects = rule.objects }] = problem;

@@ -27,7 +27,11 @@ export function canUndo(difference: Drift): boolean {
   const { effect, change, path } = difference;
   if (effect?.kind === 'volumes') return change === 'removed' && path === '';
   if (effect?.kind === 'kubernetes')
-    return !replacesCni(difference) && !isKubernetesImage(difference) && (path !== '' || difference.document.includes('ManifestConfig'));
+    return (
+      !replacesCni(difference) &&
+      !isKubernetesImage(difference) &&
+      (path !== '' || difference.document.includes('ManifestConfig'))
+    );
   return !['never', 'reset', 'installer', 'unknown'].includes(effect?.kind ?? '');
 }
 
@@ -68,7 +72,15 @@ export function patchBack(difference: Drift): RemedyCommand | undefined {
   const { node, document, path, to } = difference;
   if (!isKubernetesImage(difference) || to === undefined || to === SECRET) return undefined;
   const head = document === 'v1alpha1' ? {} : { apiVersion: 'v1alpha1', kind: document };
-  return cure('ichor talosctl', node, '--', 'patch', 'machineconfig', '--patch', JSON.stringify({ ...head, ...nested(path.split('.'), to) }));
+  return cure(
+    'ichor talosctl',
+    node,
+    '--',
+    'patch',
+    'machineconfig',
+    '--patch',
+    JSON.stringify({ ...head, ...nested(path.split('.'), to) }),
+  );
 }
 
 function nested([key = '', ...rest]: readonly string[], value: string): object {

@@ -367,7 +367,13 @@ const CASES: Readonly<Record<string, readonly Change[]>> = {
   'facts-unreported': both((unreported) => node({ unreported }), ['etcd (no answer)'], []),
   'config-staged': both(
     (isStagedByIchor) =>
-      facts({ config: { differences: [], isStagedByIchor, unwantedStored: [{ document: 'v1alpha1', path: 'debug', to: 'true' }] } }),
+      facts({
+        config: {
+          differences: [],
+          isStagedByIchor,
+          unwantedStored: [{ document: 'v1alpha1', path: 'debug', to: 'true' }],
+        },
+      }),
     false,
     true,
   ),

@@ -88,7 +88,11 @@ function resetCommand({ name }: Cluster, seen: NodeObservation): string {
 
 const RECOVERY_HINT = '`ichor backup` saves what is left, and `ichor restore FILE` starts etcd from it.';
 
-function loneSurvivorFinding(cluster: Cluster, { node, seen }: ObservedControlPlane, empty: readonly ObservedControlPlane[]): Finding {
+function loneSurvivorFinding(
+  cluster: Cluster,
+  { node, seen }: ObservedControlPlane,
+  empty: readonly ObservedControlPlane[],
+): Finding {
   const others = empty.map((plane) => plane.node.name).join(', ');
   return findingAboutNode(node, {
     ...byRule('etcd-kept-alone'),

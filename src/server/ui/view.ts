@@ -51,7 +51,7 @@ export function mountView(app: Hono, access: Access, sources: ViewSources): void
   const send = async (context: Context, answer: () => unknown, file?: string): Promise<Response> => {
     const [status, shown] = sources.redactor.redactJson(await outcomeOf(answer));
     // The page renders text safely, but bidirectional control characters still need escaping.
-    const body = JSON.stringify(shown, (_, one: unknown) => 
+    const body = JSON.stringify(shown, (_, one: unknown) =>
       typeof one === 'string' ? withEscapes(file === undefined ? one : withClusterNamed(one, file)) : one,
     );
     const etag = `"${createHash('sha256').update(body).digest('base64url')}"`;

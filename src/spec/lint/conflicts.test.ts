@@ -103,7 +103,11 @@ test.each<[string, readonly Edit[], number]>([
   ['no CoreDNS', [FLUX, on('cp-1', 'patches: [{ cluster: { coreDNS: { disabled: true } } }]')], 1],
   ['a DNS Service of any name at `clusterDNS`', [FLUX, ownDns('10.96.0.10')], 0],
   ['a DNS Service at another address', [FLUX, ownDns('10.96.0.53', 'coredns')], 1],
-  ['a `clusterDNS` beside CoreDNS', [FLUX, top('patches: [{ machine: { kubelet: { clusterDNS: [10.96.0.53] } } }]')], 1],
+  [
+    'a `clusterDNS` beside CoreDNS',
+    [FLUX, top('patches: [{ machine: { kubelet: { clusterDNS: [10.96.0.53] } } }]')],
+    1,
+  ],
   ['only tainted nodes', [FLUX, TAINTED], 1],
   ['only tainted nodes on 1.14', [FLUX, TAINTED, talos('v1.14.1')], 1],
   ['control planes that take pods', [FLUX, TAINTED, top('scheduling: true')], 0],

@@ -46,7 +46,10 @@ function check(cluster: ConfiguredCluster): readonly Finding[] {
     );
   // A plan renders the chain's releases, and looks for a DNS server in them.
   const hasReleases = (cluster.bootstrap?.releases.length ?? 0) > 0;
-  const dns = clusterDnsOf(kubernetes, cluster.nodes.flatMap((node) => cluster.configOf(node)?.kubernetes ?? []));
+  const dns = clusterDnsOf(
+    kubernetes,
+    cluster.nodes.flatMap((node) => cluster.configOf(node)?.kubernetes ?? []),
+  );
   if (kubernetes !== undefined && !hasReleases && lacksDns(kubernetes, dns))
     warn(
       `${kubernetes.coreDns ? `no Service has ${dns.addresses.join(', ')}, the kubelet's \`clusterDNS\`` : 'CoreDNS is switched off'}, and ${tool} needs the cluster's DNS before it can install anything from Git`,

@@ -23,7 +23,9 @@ export const registryUnreachable: Rule = {
     const pulls = failedPulls(node, evidence, matches, 1);
     const failed = pulls.evidence;
     const mirrors = node.config?.mirrors ?? [];
-    const tried = mirrors.filter((url) => failed.some((line) => line.includes(url.replace(/^\w+:\/\/([^/]*).*/, '$1'))));
+    const tried = mirrors.filter((url) =>
+      failed.some((line) => line.includes(url.replace(/^\w+:\/\/([^/]*).*/, '$1'))),
+    );
     return (
       failed.length > 0 && {
         ...pulls,

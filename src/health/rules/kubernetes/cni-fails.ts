@@ -35,6 +35,13 @@ export const cniFails: Rule = {
 
 function remedyFor(namespace: string, pod: string): Remedy {
   if (!CNI_AGENT.test(pod) && pod !== 'POD')
-    return [inspect('kubectl -n', namespace, 'describe', 'pod', pod), " shows the CNI's error. If its version has just changed, roll it back."];
-  return ["Read the agent's log with ", inspect('kubectl -n', namespace, 'logs', pod), '. If its version has just changed, roll it back.'];
+    return [
+      inspect('kubectl -n', namespace, 'describe', 'pod', pod),
+      " shows the CNI's error. If its version has just changed, roll it back.",
+    ];
+  return [
+    "Read the agent's log with ",
+    inspect('kubectl -n', namespace, 'logs', pod),
+    '. If its version has just changed, roll it back.',
+  ];
 }

@@ -29,6 +29,8 @@ export const controlPlaneBadArgument: Rule = {
     inCrashes(/^kube-/)(evidence, matches).map((one) => ({
       ...one,
       settings: staticPodSettings(one.evidence),
-      ...(!one.evidence.some((line) => line.startsWith('kube-apiserver')) && { produces: ['controllers', 'coredns-down', 'health'] }),
+      ...(!one.evidence.some((line) => line.startsWith('kube-apiserver')) && {
+        produces: ['controllers', 'coredns-down', 'health'],
+      }),
     })),
 };

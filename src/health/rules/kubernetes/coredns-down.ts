@@ -40,7 +40,11 @@ export const corednsDown: Rule = {
       evidence: [`0 of ${dns.desired} replicas are ready${refusal === undefined ? '' : `: ${refusal}`}`, ...reasons],
     };
     if (dns.desired === 0)
-      return { ...found, ...OWN_FAULT, remedy: ['Run ', cure('kubectl -n kube-system scale deployment coredns --replicas=2'), '.'] };
+      return {
+        ...found,
+        ...OWN_FAULT,
+        remedy: ['Run ', cure('kubectl -n kube-system scale deployment coredns --replicas=2'), '.'],
+      };
     if (reasons.some((line) => /Corefile|plugin\/loop/.test(line)))
       return {
         ...found,
@@ -48,6 +52,8 @@ export const corednsDown: Rule = {
         objects: { kinds: ['ConfigMap'], of: 'coredns' },
         remedy: ['Correct the Corefile with ', conditional('kubectl -n kube-system edit configmap coredns'), '.'],
       };
-    return refusal !== undefined && isDecidedRefusal(refusal) ? { ...found, follows: ['admission'], normalDuring: [] } : found;
+    return refusal !== undefined && isDecidedRefusal(refusal)
+      ? { ...found, follows: ['admission'], normalDuring: [] }
+      : found;
   }),
 };

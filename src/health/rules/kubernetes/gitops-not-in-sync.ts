@@ -8,7 +8,12 @@ export const gitopsNotInSync: Rule = {
   reads: ['observation'],
   title: 'GitOps is not in sync',
   why: 'Argo CD or Flux cannot fetch its source, or cannot apply it.',
-  remedy: [inspect('kubectl get gitrepositories,kustomizations,helmreleases -A'), ' or ', inspect('kubectl get applications -A'), ' says why.'],
+  remedy: [
+    inspect('kubectl get gitrepositories,kustomizations,helmreleases -A'),
+    ' or ',
+    inspect('kubectl get applications -A'),
+    ' says why.',
+  ],
   severity: 'warning',
   restates: ['gitops'],
   find: onCluster(({ conditions }) => ({

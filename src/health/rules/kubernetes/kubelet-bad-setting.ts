@@ -11,11 +11,7 @@ export const kubeletBadSetting: Rule = {
   title: 'The kubelet rejects a setting',
   why: 'An entry of its `extraArgs` or `extraConfig` is misspelt, has a wrong value, or does not exist in this version of Kubernetes.',
   settings: KUBELET_OPTIONS,
-  remedy: [
-    'Correct or remove the setting in the cluster file, and run ',
-    conditional('ichor apply'),
-    '.',
-  ],
+  remedy: ['Correct or remove the setting in the cluster file, and run ', conditional('ichor apply'), '.'],
   texts: {
     kubelet: [
       'failed to parse kubelet flag',

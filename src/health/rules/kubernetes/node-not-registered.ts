@@ -27,7 +27,12 @@ export const nodeNotRegistered: Rule = {
   normalDuring: ['boot', 'run'],
   title: 'Kubernetes has no Node for this machine',
   why: 'The kubelet has not registered: it cannot reach the endpoint, its token is refused, or its Node was deleted.',
-  settings: ['machine.kubelet.skipNodeRegistration', 'KubeNodeConfig.skipNodeRegistration', ...kubeletArgs('register-node', 'node-labels'), ...kubeletConfig('registerNode')],
+  settings: [
+    'machine.kubelet.skipNodeRegistration',
+    'KubeNodeConfig.skipNodeRegistration',
+    ...kubeletArgs('register-node', 'node-labels'),
+    ...kubeletConfig('registerNode'),
+  ],
   remedy: [
     inspect('ichor logs NODE kubelet'),
     ' shows why. If the Node was deleted, ',

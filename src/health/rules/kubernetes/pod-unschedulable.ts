@@ -54,7 +54,11 @@ function withTaints(seen: Detection, { nodes }: Evidence): Partial<Detection> {
     settings: taintSettings(tainted.map(({ key }) => key)),
     remedy: [
       'Give the pod a toleration, or remove the taint. If it was set with kubectl, run ',
-      conditional('kubectl taint node', ...new Set(tainted.flatMap(({ node, key }) => (key === first.key ? node : []))), `${first.key}-`),
+      conditional(
+        'kubectl taint node',
+        ...new Set(tainted.flatMap(({ node, key }) => (key === first.key ? node : []))),
+        `${first.key}-`,
+      ),
       '.',
     ],
   };

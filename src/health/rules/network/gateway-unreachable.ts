@@ -11,7 +11,8 @@ export const gatewayUnreachable: Rule = {
   title: 'The gateway does not answer',
   why: "The node reaches only its own subnet, so name servers, time servers and registries outside it are unreachable. The gateway's address is wrong, or the router is down.",
   settings: ifQuoted(...linkSettings('routes')),
-  withoutSetting: 'No config sets that gateway. Correct it where it comes from, such as the DHCP server, or bring the router back.',
+  withoutSetting:
+    'No config sets that gateway. Correct it where it comes from, such as the DHCP server, or bring the router back.',
   remedy: ['Correct `network.gateway` and run ', conditional('ichor apply'), ', or bring the router back.'],
   find: onNodes(({ routes = [], silentNeighbours = [] }) => ({
     evidence: routes.flatMap(({ destination, gateway }) =>

@@ -3,10 +3,10 @@ import type { Rule } from '../../rule.ts';
 import { inspect, deleteCommand } from '../../remedy.ts';
 
 const ALLOW = [
-    'Allow ingress to CoreDNS on port 53, and egress from CoreDNS. ',
-    inspect('ichor doctor --probe'),
-    ' shows whether lookups fail.',
-  ];
+  'Allow ingress to CoreDNS on port 53, and egress from CoreDNS. ',
+  inspect('ichor doctor --probe'),
+  ' shows whether lookups fail.',
+];
 
 export const dnsPolicyBlocks: Rule = {
   id: 'dns-policy-blocks',
@@ -18,7 +18,14 @@ export const dnsPolicyBlocks: Rule = {
   severity: 'warning',
   find: onCluster(({ kubernetes }) => {
     const culprits = (kubernetes?.dnsPolicies ?? []).map((name) => `NetworkPolicy ${name}`);
-    const deletions = culprits.flatMap((object, index) => [index === 0 ? ' Or remove the policy with ' : ' and ', deleteCommand(object)]);
-    return { culprits, remedy: [...ALLOW, ...deletions, '.'], evidence: culprits.map((object) => `${object} selects its pods`) };
+    const deletions = culprits.flatMap((object, index) => [
+      index === 0 ? ' Or remove the policy with ' : ' and ',
+      deleteCommand(object),
+    ]);
+    return {
+      culprits,
+      remedy: [...ALLOW, ...deletions, '.'],
+      evidence: culprits.map((object) => `${object} selects its pods`),
+    };
   }),
 };

@@ -30,7 +30,11 @@ export const dnsServiceBroken: Rule = {
       ...(name !== DNS_SERVICE && {
         message: `The DNS Service ${name} does not route to its pods`,
         objects: { kinds: [] },
-        remedy: ['Correct its selector and ports with ', conditional('kubectl -n', name.replace(/\/.*/, ''), 'edit', 'service', name.replace(/.*\//, '')), '.'],
+        remedy: [
+          'Correct its selector and ports with ',
+          conditional('kubectl -n', name.replace(/\/.*/, ''), 'edit', 'service', name.replace(/.*\//, '')),
+          '.',
+        ],
       }),
       involves: nodesBehind(evidence, name),
       evidence: [

@@ -12,7 +12,12 @@ export const kubeletUnreachable: Rule = {
   normalDuring: ['boot', 'run'],
   title: 'The API server cannot call the kubelet',
   why: "`kubectl logs`, `exec` and `port-forward` fail for the node's pods, although its Node is Ready.",
-  settings: [...FIREWALL, ...NODE_IP, ...KUBELET_OPTIONS, ...ifQuoted('cluster.apiServer.extraArgs', 'KubeAPIServerConfig.extraArgs')],
+  settings: [
+    ...FIREWALL,
+    ...NODE_IP,
+    ...KUBELET_OPTIONS,
+    ...ifQuoted('cluster.apiServer.extraArgs', 'KubeAPIServerConfig.extraArgs'),
+  ],
   remedy:
     "Allow port 10250 from the control planes, and check the Node's address and the kubelet's certificate and authentication settings.",
   find: onNodes(({ facts }, { kubernetes }) => ({

@@ -12,7 +12,11 @@ export const nodeTakesNoPods: Rule = {
   normalDuring: ['boot', 'run'],
   title: 'The Node is Ready, but cannot accept new pods',
   why: 'The node is short of memory or process ids, has reached `maxPods`, has no pod range, or waits for a cloud controller or a CNI.',
-  settings: [...kubeletConfig('maxPods', 'podsPerCore', 'evictionHard', 'evictionSoft', 'systemReserved', 'kubeReserved'),...kubeletArgs('max-pods', 'eviction-hard', 'system-reserved', 'kube-reserved', 'cloud-provider'),'cluster.externalCloudProvider.enabled'],
+  settings: [
+    ...kubeletConfig('maxPods', 'podsPerCore', 'evictionHard', 'evictionSoft', 'systemReserved', 'kubeReserved'),
+    ...kubeletArgs('max-pods', 'eviction-hard', 'system-reserved', 'kube-reserved', 'cloud-provider'),
+    'cluster.externalCloudProvider.enabled',
+  ],
   remedy: [
     inspect('kubectl describe node NODE'),
     " shows its conditions, taints and pods. Check the kubelet's `maxPods`, reserved resources and eviction thresholds.",

@@ -13,7 +13,11 @@ export const podDnsMismatch: Rule = {
   title: "The kubelet's DNS settings do not match the cluster's DNS",
   why: 'The kubelet writes a name server and a domain into each new pod. Names of Services resolve only if CoreDNS serves that domain at that address.',
   settings: [
-    'machine.kubelet.clusterDNS', 'KubeletConfig.clusterDNS', ...kubeletConfig('clusterDNS'), ...kubeletArgs('cluster-dns')],
+    'machine.kubelet.clusterDNS',
+    'KubeletConfig.clusterDNS',
+    ...kubeletConfig('clusterDNS'),
+    ...kubeletArgs('cluster-dns'),
+  ],
   afterwards: ' Pods that started meanwhile keep the wrong settings until they are recreated.',
   remedy: [
     "Correct the kubelet's `clusterDNS` or `clusterDomain` and run ",
@@ -28,15 +32,23 @@ export const podDnsMismatch: Rule = {
     const name = dnsServiceName(evidence);
     const [address] = serviceNamed(evidence, name)?.clusterIps ?? [];
     // Accept link-local addresses, since a node-local DNS cache listens on one.
-    const isServed = podDns.servers.length === 0 || podDns.servers.some(
-      (ip) =>
-        ip.startsWith('169.254.') ||
-        nodeAt(evidence, ip) !== undefined ||
-        services.some(({ clusterIps, ports }) => clusterIps.includes(ip) && ports.some(({ port }) => port.startsWith('53/'))),
-    );
+    const isServed =
+      podDns.servers.length === 0 ||
+      podDns.servers.some(
+        (ip) =>
+          ip.startsWith('169.254.') ||
+          nodeAt(evidence, ip) !== undefined ||
+          services.some(
+            ({ clusterIps, ports }) => clusterIps.includes(ip) && ports.some(({ port }) => port.startsWith('53/')),
+          ),
+      );
     if (address !== undefined && !isServed)
       return {
-        remedy: [`Set the kubelet's \`clusterDNS\` to ${address} or remove it, and run `, conditional('ichor apply'), '.'],
+        remedy: [
+          `Set the kubelet's \`clusterDNS\` to ${address} or remove it, and run `,
+          conditional('ichor apply'),
+          '.',
+        ],
         evidence: [`pods ask ${podDns.servers.join(', ')}, and ${name.replace('kube-system/', '')} has ${address}`],
       };
     return (
@@ -45,7 +57,12 @@ export const podDnsMismatch: Rule = {
       isServedByCoreDns(evidence) &&
       dnsZones?.includes(podDns.domain) === false && {
         subject: 'domain',
-        settings: [...kubeletConfig('clusterDomain'), ...kubeletArgs('cluster-domain'), 'cluster.network.dnsDomain', 'KubeNetworkConfig.dnsDomain'],
+        settings: [
+          ...kubeletConfig('clusterDomain'),
+          ...kubeletArgs('cluster-domain'),
+          'cluster.network.dnsDomain',
+          'KubeNetworkConfig.dnsDomain',
+        ],
         objects: { kinds: ['ConfigMap'], of: 'coredns' },
         evidence: [`the Corefile has no kubernetes plugin for ${podDns.domain}`],
       }

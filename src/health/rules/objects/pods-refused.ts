@@ -36,7 +36,13 @@ export const podsRefused: Rule = {
       return {
         ...(culprit !== undefined && {
           culprits: [culprit],
-          remedy: ['Raise the quota, or delete it with ', deleteCommand(culprit), '. ', conditional('kubectl -n', namespace, 'rollout', 'restart', `${kind.toLowerCase()}/${name}`), ' then creates the pods at once.'],
+          remedy: [
+            'Raise the quota, or delete it with ',
+            deleteCommand(culprit),
+            '. ',
+            conditional('kubectl -n', namespace, 'rollout', 'restart', `${kind.toLowerCase()}/${name}`),
+            ' then creates the pods at once.',
+          ],
         }),
         ...confinedTo([object.replace(/^\S+ /, '')]),
         ...(isDecidedRefusal(message) && { follows: [], normalDuring: [] }),

@@ -16,7 +16,10 @@ export const serviceWithoutEndpoints: Rule = {
     (evidence.kubernetes?.services ?? []).flatMap(({ name, clusterIps, selector }) => {
       // Skip headless Services: monitoring charts add them for components that a cluster may not have.
       const isChecked =
-        name.startsWith('kube-system/') && name !== dnsServiceName(evidence) && clusterIps.length > 0 && selector !== '';
+        name.startsWith('kube-system/') &&
+        name !== dnsServiceName(evidence) &&
+        clusterIps.length > 0 &&
+        selector !== '';
       const why = isChecked ? whyNoEndpoint(evidence, name) : undefined;
       return why === undefined ? [] : { involves: nodesBehind(evidence, name), evidence: [why] };
     }),

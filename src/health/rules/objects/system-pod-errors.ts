@@ -42,20 +42,20 @@ export const systemPodErrors: Rule = {
 
 function inNetworkPods(evidence: Evidence): readonly Detection[] {
   return (evidence.kubernetes?.podLogs ?? []).flatMap(({ pod, node: name, lines }) => {
-      const node = nodeNamed(evidence, name);
-      const now = evidence.nodes.find((one) => one.name === node)?.now ?? evidence.at;
-      const withinMs = Math.min(RECENT_MS, (evidence.kubernetes?.settledMs ?? 0) - SETTLING_MS);
-      const recent = lines.filter(({ at, text }) => now - at < withinMs && FAILURE.test(text));
-      const [first, last] = [recent[0], recent.at(-1)];
-      if (first === undefined || last === undefined || last.at - first.at < REPEATED_MS) return [];
-      // Only warn for CoreDNS, which logs the same error for a single domain with dead name servers.
-      return {
-        node,
-        involves: namesOf(controlPlaneEvidence(evidence)),
-        severity: last.text.includes('plugin/errors') ? 'warning' : 'error',
-        evidence: [`pod ${pod}: ${condenseMessage(last.text)}`],
-      };
-    });
+    const node = nodeNamed(evidence, name);
+    const now = evidence.nodes.find((one) => one.name === node)?.now ?? evidence.at;
+    const withinMs = Math.min(RECENT_MS, (evidence.kubernetes?.settledMs ?? 0) - SETTLING_MS);
+    const recent = lines.filter(({ at, text }) => now - at < withinMs && FAILURE.test(text));
+    const [first, last] = [recent[0], recent.at(-1)];
+    if (first === undefined || last === undefined || last.at - first.at < REPEATED_MS) return [];
+    // Only warn for CoreDNS, which logs the same error for a single domain with dead name servers.
+    return {
+      node,
+      involves: namesOf(controlPlaneEvidence(evidence)),
+      severity: last.text.includes('plugin/errors') ? 'warning' : 'error',
+      evidence: [`pod ${pod}: ${condenseMessage(last.text)}`],
+    };
+  });
 }
 
 /** An attempt may take its whole timeout of 30 seconds, and the next one starts ten seconds later. */
@@ -66,19 +66,25 @@ function inApiServers(evidence: Evidence): readonly Detection[] {
     const node = nodeNamed(evidence, name);
     const now = evidence.nodes.find((one) => one.name === node)?.now ?? evidence.at;
     if (now - at > ISSUER_RETRY_MS) return [];
-    return [{
-      node,
-      subject: 'oidc',
-      message: 'The API server cannot use its OIDC issuer, so no OIDC login works',
-      evidence: [`kube-apiserver: ${condenseMessage(text)}`],
-      follows: possibleCausesOfDial(text),
-      produces: [],
-      normalDuring: ['boot'],
-      settings: [
-        ...apiServerArgs('oidc-issuer-url', 'oidc-ca-file', 'authentication-config'),
-        'KubeAuthenticationConfig.configuration.jwt.issuer',
-      ],
-      remedy: ['Make the issuer reachable from the control planes, or correct its URL or CA and run ', conditional('ichor apply'), '.'],
-    }];
+    return [
+      {
+        node,
+        subject: 'oidc',
+        message: 'The API server cannot use its OIDC issuer, so no OIDC login works',
+        evidence: [`kube-apiserver: ${condenseMessage(text)}`],
+        follows: possibleCausesOfDial(text),
+        produces: [],
+        normalDuring: ['boot'],
+        settings: [
+          ...apiServerArgs('oidc-issuer-url', 'oidc-ca-file', 'authentication-config'),
+          'KubeAuthenticationConfig.configuration.jwt.issuer',
+        ],
+        remedy: [
+          'Make the issuer reachable from the control planes, or correct its URL or CA and run ',
+          conditional('ichor apply'),
+          '.',
+        ],
+      },
+    ];
   });
 }

@@ -13,7 +13,10 @@ export const diskFull: Rule = {
   reads: ['observation'],
   title: "The node's disk is full",
   why: "Images, logs and pods' files share EPHEMERAL. The kubelet evicts pods once it is 90% full.",
-  settings: [...kubeletConfig('imageGCHighThresholdPercent', 'imageGCLowThresholdPercent', 'evictionHard', 'evictionSoft'), ...kubeletArgs('eviction-hard')],
+  settings: [
+    ...kubeletConfig('imageGCHighThresholdPercent', 'imageGCLowThresholdPercent', 'evictionHard', 'evictionSoft'),
+    ...kubeletArgs('eviction-hard'),
+  ],
   remedy: [
     inspect('ichor status --evidence'),
     ` shows what fills it. If unused images do, give the kubelet ${THRESHOLDS.join(' and ')} in a patch, and run `,

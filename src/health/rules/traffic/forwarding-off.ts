@@ -13,7 +13,11 @@ export const forwardingOff: Rule = {
   why: 'Without `ip_forward`, pod traffic cannot leave the node. Without `bridge-nf-call-iptables`, a Service fails whenever it picks a pod on the same node.',
   settings: sysctls('net.ipv4.ip_forward', 'net.ipv4.conf.all.forwarding', 'net.bridge.bridge-nf-call-iptables'),
   remedy: ['Remove the setting from the sysctls, and run ', conditional('ichor apply'), '.'],
-  withoutSetting: ['No config sets it, so a privileged pod has. Stop that pod, and run ', conditional('ichor reboot NODE'), '.'],
+  withoutSetting: [
+    'No config sets it, so a privileged pod has. Stop that pod, and run ',
+    conditional('ichor reboot NODE'),
+    '.',
+  ],
   find: onNodes(({ sysctls = {} }, evidence) => ({
     evidence: [
       'net.ipv4.ip_forward',

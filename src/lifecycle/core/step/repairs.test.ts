@@ -7,7 +7,12 @@ test.each([
   ['a Ready worker', secure('w-1', RUNNING, READY), false],
   ['a healthy voter', secure('cp-1', RUNNING, VOTER, NOT_READY), false],
 ] as const)('whether a network change on %s is a repair', (...[, node, expected]) => {
-  const difference = { document: 'BlackholeRouteConfig/a', path: '', change: 'removed', effect: { kind: 'network' } } as const;
+  const difference = {
+    document: 'BlackholeRouteConfig/a',
+    path: '',
+    change: 'removed',
+    effect: { kind: 'network' },
+  } as const;
 
   expect(mayRepair(node, difference)).toBe(expected);
 });

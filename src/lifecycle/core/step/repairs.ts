@@ -24,8 +24,7 @@ export function mayRepair(observed: NodeObservation, { path, effect }: ConfigDif
   if (effect?.kind === 'restart') return effect.services?.some((name) => failing.includes(name)) === true;
   // A worker that its network has cut off is never Ready, which an ordinary network change waits for.
   const node = valueOf(observed.facts.kubernetesNode);
-  if (effect?.kind === 'network' && !hasEtcd(observed) && node?.ready === false && !node.waitsForCni)
-    return true;
+  if (effect?.kind === 'network' && !hasEtcd(observed) && node?.ready === false && !node.waitsForCni) return true;
   const isEtcdUnhealthy = hasEtcd(observed) && !isVoter(observed) && !hasLostLeader(observed);
   if (path.startsWith('cluster.etcd')) return isEtcdUnhealthy || etcdAlarms({ nodes: [observed] }).includes('NOSPACE');
   return effect?.kind !== 'live' && (isEtcdUnhealthy || failing.some((name) => name.startsWith('kube')));
