@@ -102,7 +102,7 @@ test.each(['v1.13.9', 'v1.14.1'])('Talos %s: a setting has the line of its own k
   const patch =
     'machine:\n  kubelet:\n    extraArgs:\n      v: "2"\n      node-status-max-images: "2"\n    clusterDNS:\n      - 10.96.0.10\n      - 10.96.0.53\n';
   const files = {
-    'cluster.yaml': `${SOUND.replace('v1.13.9', talos).replace('  vip:', '  kubePrism: { enabled: false }\n  vip:')}patches: [kubelet.yaml]\n`,
+    'cluster.yaml': `${SOUND.replace('v1.13.9', talos).replace('  vip:', '  kubePrism: { enabled: false }\n  vip:')}patches: ["@kubelet.yaml"]\n`,
     'kubelet.yaml': patch,
   };
 

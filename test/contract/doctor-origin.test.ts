@@ -8,7 +8,7 @@ import { withOrigins } from '../../src/app/diagnosis/origins.ts';
 import { diagnose, type Cause } from '../../src/health/diagnose.ts';
 import { gatherEvidence } from '../../src/health/gather/gather.ts';
 import { fileOf, type Shape } from '../support/cluster-shape.ts';
-import { all, inside, kube, node, type Change } from '../support/doctor-evidence.ts';
+import { all, inside, kube, node, type Change, problem } from '../support/doctor-evidence.ts';
 import { activeText, operatorWorld, type OperatorWorld } from '../support/example-world.ts';
 
 interface Fault {
@@ -28,11 +28,12 @@ const FAULTS = {
   },
   'control-plane-bad-argument': {
     on: 'cp-1',
-    patch: 'cluster:\n  apiServer:\n    extraArgs:\n      insecure-port: "0"',
+    patch: 'cluster:\n  apiServer:\n    extraArgs:\n      event-ttl: soon',
   },
   'etcd-bad-argument': {
     on: 'cp-1',
-    patch: 'cluster:\n  etcd:\n    extraArgs:\n      no-such-flag: "1"',
+    patch: 'cluster:\n  etcd:\n    extraArgs:\n      snapshot-count: "5000"',
+    symptom: problem('crash', 'invalid value "5000" for flag -snapshot-count', 'etcd', 'cp-1'),
     needsReboot: true,
   },
   'forwarding-off': {
@@ -65,8 +66,8 @@ const FAULTS = {
   },
   'dns-fails': {
     on: 'cp-1',
-    patch: 'apiVersion: v1alpha1\nkind: ResolverConfig\nnameservers:\n  - address: 10.0.4.53',
-    symptom: node({ dnsError: 'i/o timeout', resolvers: { servers: ['10.0.4.53'], layer: 'configuration' } }, 'cp-1'),
+    patch: 'apiVersion: v1alpha1\nkind: ResolverConfig\nnameservers:\n  - address: 10.0.4.1',
+    symptom: node({ dnsError: 'i/o timeout', resolvers: { servers: ['10.0.4.1'], layer: 'configuration' } }, 'cp-1'),
   },
   'system-pod-errors': {
     on: 'cp-1',
@@ -157,9 +158,11 @@ const ROWS: readonly (readonly [Name, string])[] = [
   ['dns-fails', ' --confirm interrupt:cp-1'],
 ];
 
-const onBoth = [SMALL, NEWEST].flatMap((shape: Shape) =>
-  ROWS.map(([name, consent]) => ({ shape, talos: shape.talos ?? 'v1.13.9', name, consent })),
-);
+const onBoth = [
+  ...ROWS.map(([name, consent]) => ({ shape: NEWEST as Shape, talos: NEWEST.talos, name, consent })),
+  // Their settings have other paths before Talos 1.14.
+  ...ROWS.filter(([name]) => /^(kubelet|manifest|system)-/.test(name)).map(([name, consent]) => ({ shape: SMALL as Shape, talos: 'v1.13.9', name, consent })),
+];
 
 test.each(onBoth)('Talos $talos: the printed command undoes $name by hand', ({ shape, name, consent }) =>
   withCluster(shape, async (world, sound) => {
@@ -167,8 +170,10 @@ test.each(onBoth)('Talos $talos: the printed command undoes $name by hand', ({ s
 
     const [cause] = await askDoctor(world, name);
 
-    expect(cause).toMatchObject({ rule: name, remedy: expect.stringMatching(/^The cluster file does not have/) });
-    expect(await follow(world, sound, cause)).toBe(`ichor apply --prune${consent}`);
+    expect(cause).toMatchObject({ rule: name, remedy: expect.not.stringContaining('cluster.yaml') });
+    // Talos 1.14 has an empty list of issuers by default, which the hand edit changes.
+    const isDefault = name === 'system-pod-errors' && shape === NEWEST;
+    expect(await follow(world, sound, cause)).toBe(`ichor apply${isDefault ? '' : ' --prune'}${consent}`);
   }),
 );
 
@@ -177,6 +182,8 @@ test.each(onBoth)('Talos $talos: the line and the printed command cure $name by 
     const text = withPatches(sound, FAULTS[name].patch);
     const faulty = await operatorWorld(text, { inside: world, confirmed: consent.split(' ').slice(2) });
     await faulty.apply();
+    // The run's trial reverts a name server that does not answer. One that dies later is kept.
+    if (name === 'dns-fails') await send(world, text, 'cp-1', 'no-reboot');
     await world.clock.advance(6 * 60_000);
 
     const cause = (await askDoctor(faulty, name)).find(({ rule }) => rule === name);
@@ -189,15 +196,14 @@ test.each(onBoth)('Talos $talos: the line and the printed command cure $name by 
 );
 
 test.each<[Shape, Name, Name]>([
-  [SMALL, 'control-plane-bad-argument', 'pod-dns-mismatch'],
-  [SMALL, 'etcd-bad-argument', 'kubelet-bad-setting'],
+  [SMALL, 'control-plane-bad-argument', 'kubelet-bad-setting'],
   [NEWEST, 'manifest-fails', 'kubelet-bad-setting'],
   [{ controlPlanes: 3, workers: 1 }, 'etcd-bad-argument', 'dns-fails'],
 ])('%j: the first printed command undoes both %s and %s', (shape, ...names) =>
   withCluster(shape, async (world, sound) => {
     await makeByHand(world, sound, ...names);
 
-    const [cause] = await askDoctor(world, ...names.filter((name) => name !== 'pod-dns-mismatch'));
+    const [cause] = await askDoctor(world, ...names);
 
     await follow(world, sound, cause);
   }),

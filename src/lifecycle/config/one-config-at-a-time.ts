@@ -1,6 +1,6 @@
 /**
- * Serialises the steps that send a node its whole config. Repairs go first, since the other steps wait for the node to be Ready. Volume steps
- * go early, since the config that an upgrade stages must survive until the boot.
+ * Serialises the steps that send a node its whole config. A staged config is discarded first, since it makes a step refuse. Repairs go next,
+ * since the other steps wait for the node to be Ready. Volume steps go early, since the config that an upgrade stages must survive until the boot.
  */
 import { registeredNode } from '../../observe/facts/kubernetes-nodes.ts';
 import type { Draft } from '../core/step/draft.ts';
@@ -11,7 +11,7 @@ import { planUnstagingBefore } from './steps/unstage-config.ts';
 
 type SendPhase = StepDefinition['sendsConfig'] | 'mend';
 
-const SEND_PHASES: readonly SendPhase[] = ['mend', 'first', 'volumes', 'other'];
+const SEND_PHASES: readonly SendPhase[] = ['first', 'mend', 'volumes', 'other'];
 
 export function oneConfigAtATime(given: Draft): readonly Step[] {
   const draft = { ...given, steps: [...given.steps] };

@@ -10,6 +10,7 @@ export const volumeLocked: Rule = {
   restates: ['volumes-ready', 'no-diagnostics'],
   title: 'An encrypted volume is locked',
   why: 'Talos has no key that unlocks it: the KMS does not answer, the key has changed, or unlocking timed out.',
+  settings: ['UserVolumeConfig', 'VolumeConfig'],
   remedy: LOCKED_VOLUME.remedy,
   texts: { talos: [LOCKED_VOLUME.text] },
   // Exclude TPM errors, which the `tpm-refuses` rule reports.

@@ -30,5 +30,6 @@ testJudge(unstageConfig, { isWanted: true }, [
 
 testAdmit(unstageConfig, {}, [
   ['it runs', stored({}), 'go'],
+  ['its boot is stuck', seen(secure('cp-1', stage('booting'))), 'go'],
   ['an upgrade writes', seen(secure('cp-1', stage('upgrading'))), 'to be running'],
 ]);

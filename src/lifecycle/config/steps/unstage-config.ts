@@ -28,6 +28,7 @@ import { changeText } from '../config-differences.ts';
 import { isImageRelated } from './match-image.ts';
 import { followsReboot } from '../../core/plan/disruption-order.ts';
 import { isInstallerImageChange } from '../../../observe/machine-config/inert-differences.ts';
+import { acceptsConfigChanges } from '../../core/step/repairs.ts';
 
 type UnstageStep = NodeStep<{ changes: Texts; isWanted?: true }>;
 
@@ -155,7 +156,7 @@ function judge(step: UnstageStep, observation: Observation): Judgement {
 
 function admit(step: UnstageStep, observation: Observation): Admission {
   const node = nodeIn(observation, step.node);
-  return node?.reached.kind === 'secure' && valueOf(node.facts.stage)?.stage === 'running'
+  return node?.reached.kind === 'secure' && acceptsConfigChanges(node)
     ? GO
     : wait(`${step.node} to be running`);
 }
