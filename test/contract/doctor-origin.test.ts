@@ -161,7 +161,12 @@ const ROWS: readonly (readonly [Name, string])[] = [
 const onBoth = [
   ...ROWS.map(([name, consent]) => ({ shape: NEWEST as Shape, talos: NEWEST.talos, name, consent })),
   // Their settings have other paths before Talos 1.14.
-  ...ROWS.filter(([name]) => /^(kubelet|manifest|system)-/.test(name)).map(([name, consent]) => ({ shape: SMALL as Shape, talos: 'v1.13.9', name, consent })),
+  ...ROWS.filter(([name]) => /^(kubelet|manifest|system)-/.test(name)).map(([name, consent]) => ({
+    shape: SMALL as Shape,
+    talos: 'v1.13.9',
+    name,
+    consent,
+  })),
 ];
 
 test.each(onBoth)('Talos $talos: the printed command undoes $name by hand', ({ shape, name, consent }) =>

@@ -69,15 +69,7 @@ export async function gatherBasics(
   });
   if (input.kubernetes.kind === 'closed') unread.push(`Kubernetes: ${input.kubernetes.why}`);
   if (observation.missingObjects?.kind === 'unread') unread.push(`Talos' manifests: ${observation.missingObjects.why}`);
-  const [all, kubernetes] = await Promise.all([
-    Promise.all(nodes),
-    input.kubernetes.kind === 'open'
-      ? readSystemWorkloads(
-          { session: input.kubernetes.session, signal, onUnread: onUnread('Kubernetes') },
-          runningDns(input, observation),
-        )
-      : undefined,
-  ]);
+  const [all, kubernetes] = await Promise.all([Promise.all(nodes), readCluster(input, observation, onUnread('Kubernetes'))]);
   return {
     v: 1,
     cluster: cluster.name,
@@ -112,10 +104,16 @@ async function readNode(
   return { ...state, ...(await readSpotChecks({ ...source, mirrors: state.config?.mirrors ?? [] })) };
 }
 
-/** Pods do not ask where the file says while a node has another `clusterDNS`. */
-function runningDns({ dns }: HealthInput, { nodes }: Observation): HealthInput['dns'] {
+async function readCluster(
+  { kubernetes, dns, signal }: HealthInput,
+  { nodes }: Observation,
+  onUnread: NodeReading['onUnread'],
+): Promise<Evidence['kubernetes']> {
+  if (kubernetes.kind !== 'open') return undefined;
+  // Pods do not ask where the file says while a node has another `clusterDNS`.
   const differences = nodes.flatMap(({ facts }) => valueOf(facts.config)?.differences ?? []);
-  return differences.some(({ path }) => /cluster-?dns/i.test(path)) ? undefined : dns;
+  const isAsFile = !differences.some(({ path }) => /cluster-?dns/i.test(path));
+  return readSystemWorkloads({ session: kubernetes.session, signal, onUnread }, isAsFile ? dns : undefined);
 }
 
 function baseNodeEvidence(

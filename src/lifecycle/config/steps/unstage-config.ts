@@ -156,7 +156,5 @@ function judge(step: UnstageStep, observation: Observation): Judgement {
 
 function admit(step: UnstageStep, observation: Observation): Admission {
   const node = nodeIn(observation, step.node);
-  return node?.reached.kind === 'secure' && acceptsConfigChanges(node)
-    ? GO
-    : wait(`${step.node} to be running`);
+  return node?.reached.kind === 'secure' && acceptsConfigChanges(node) ? GO : wait(`${step.node} to be running`);
 }
