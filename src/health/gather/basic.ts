@@ -69,7 +69,10 @@ export async function gatherBasics(
   });
   if (input.kubernetes.kind === 'closed') unread.push(`Kubernetes: ${input.kubernetes.why}`);
   if (observation.missingObjects?.kind === 'unread') unread.push(`Talos' manifests: ${observation.missingObjects.why}`);
-  const [all, kubernetes] = await Promise.all([Promise.all(nodes), readCluster(input, observation, onUnread('Kubernetes'))]);
+  const [all, kubernetes] = await Promise.all([
+    Promise.all(nodes),
+    readCluster(input, observation, onUnread('Kubernetes')),
+  ]);
   return {
     v: 1,
     cluster: cluster.name,
