@@ -37,7 +37,7 @@ test.each([
     'has another address',
     sessionWith('10.96.0.54', 1, 1),
     'waiting',
-    [expect.stringContaining('no Service has 10.96.0.53')],
+    [expect.stringContaining('Service at 10.96.0.53')],
   ],
 ])("the cluster's DNS is the Service at `clusterDNS`: one that %s", async (...[, session, state, evidence]) => {
   const kubernetes = { kind: 'open', session } as const;

@@ -55,7 +55,7 @@ function whyNoDns(
   { servers: all, service, unserved }: DnsServers,
   talosSlices: readonly LiveObject[],
 ): string | undefined {
-  if (unserved !== undefined) return `no Service has ${unserved}, the kubelet's \`clusterDNS\``;
+  if (unserved !== undefined) return `no DNS server has a Service at ${unserved}, the kubelet's \`clusterDNS\``;
   const servers = all.map(stateOf);
   // The endpoints of a Service may be written by hand, or be pods without a workload.
   if (service !== undefined && servers.length === 0) return undefined;
