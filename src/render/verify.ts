@@ -67,9 +67,10 @@ function findUnfilledPlaceholders(
   places: SourceLocator,
 ): readonly Finding[] {
   if (!mayBeUnfilled(rendered.config)) return [];
+  const variables = Object.keys(cluster.variables ?? {});
   return rendered.documents.flatMap((document) =>
     findUnfilledValues(document.value, cluster.literal).map((one) =>
-      unfilledFinding(one, node.name, places.where(documentNameOf(document), one.path)),
+      unfilledFinding(one, node.name, places.where(documentNameOf(document), one.path), variables),
     ),
   );
 }

@@ -2,7 +2,9 @@
  * Implements `ichor secrets encrypt`, `decrypt`, `rotate` and `recipients` for any secrets file. YAML uses SOPS, and everything else
  * whole-file age. Each change replaces the file atomically.
  */
+import { existsSync } from 'node:fs';
 import { extname } from 'node:path';
+import { stringify } from 'yaml';
 import { IchorError } from '../base/errors.ts';
 import { describeFileError } from '../base/file-trouble.ts';
 import { decodeText, readFileBytes } from '../base/text-file.ts';
@@ -10,7 +12,7 @@ import type { Random } from '../base/system.ts';
 import { decryptAge, encryptAge, isAgeFile } from './age.ts';
 import { withFileEditLock } from './change-alone.ts';
 import { type Identities } from './identities.ts';
-import { readOptionalFile, replacePrivateFile } from './private-file.ts';
+import { createPrivateFile, readOptionalFile, replacePrivateFile } from './private-file.ts';
 import { findCreationRule } from './sops/creation-rules.ts';
 import {
   changeRecipients,
@@ -18,15 +20,21 @@ import {
   encryptSops,
   isSopsText,
   openSops,
+  requireMatcher,
   rotateSops,
   type SopsEncryption,
 } from './sops/file.ts';
 import { setSopsValue } from './sops/edit.ts';
+import { DEFAULT_RULE } from './sops/rules.ts';
 
 export interface EncryptFileOptions {
   readonly path: string;
   /** Defaults to the recipients in the nearest `.sops.yaml`. */
   readonly recipients?: readonly string[];
+  /** Asked only if there is no `.sops.yaml` either. */
+  readonly fallbackRecipients?: () => Promise<readonly string[]>;
+  /** The advice if no recipient is found, for a command without `--age`. */
+  readonly recipientHint?: string;
   readonly now: Date;
   readonly random: Random;
 }
@@ -136,6 +144,33 @@ export function updateRecipients(options: ChangeFileOptions): Promise<boolean> {
   });
 }
 
+/** Creates a SOPS file with one value, which never reaches the disk in the clear. Returns its recipients, or undefined if the file exists. */
+export async function createFileWithValue(
+  options: EncryptFileOptions,
+  keys: readonly string[],
+  value: string,
+): Promise<readonly string[] | undefined> {
+  const { path, now, random } = options;
+  if (existsSync(path)) return undefined;
+  if (!isYaml(path))
+    throw new IchorError('not-found', `${path} does not exist, and only a YAML file can be created`, {
+      hint: 'Check the path, or choose a name that ends in .sops.yaml.',
+    });
+  if (keys[0] === 'sops') throw new IchorError('invalid-input', `${path}: "${keys.join('.')}" cannot be set`);
+  const encryption = await encryptionOf(options);
+  const rule = encryption.rule ?? DEFAULT_RULE;
+  if (!requireMatcher(rule, path)(keys))
+    throw new IchorError('refused', `the encryption rule (${rule.key}) would leave ${keys.join('.')} in the clear`, {
+      hint: `${path} was not created. Choose another key, or give the file a rule in .sops.yaml that encrypts every value.`,
+    });
+  const text = stringify(
+    keys.reduceRight<unknown>((inner, key) => ({ [key]: inner }), value),
+    { defaultStringType: 'QUOTE_DOUBLE', defaultKeyType: 'PLAIN', doubleQuotedAsJSON: true, indent: 4, lineWidth: 0 },
+  );
+  const isCreated = await createPrivateFile(path, await encryptSops(text, encryption, { file: path, now, random }));
+  return isCreated ? encryption.recipients : undefined;
+}
+
 /** Sets one value of a SOPS file in place; comments and order stay. */
 export function setFileValue(
   options: Omit<ChangeFileOptions, 'recipients'>,
@@ -170,11 +205,13 @@ async function encryptionOf(options: EncryptFileOptions): Promise<SopsEncryption
   });
   if (options.recipients !== undefined) return { ...rule, recipients: options.recipients };
   if (rule !== undefined) return rule;
+  const recipients = (await options.fallbackRecipients?.()) ?? [];
+  if (recipients.length > 0) return { recipients };
   throw new IchorError(
     'secret-unavailable',
     `${options.path} cannot be encrypted: no recipient was given, and no .sops.yaml is in its folder or above`,
     {
-      hint: 'Pass a public key with --age age1…, or write a .sops.yaml.',
+      hint: options.recipientHint ?? 'Pass a public key with --age age1…, or write a .sops.yaml.',
     },
   );
 }

@@ -22,11 +22,14 @@ export function findUnfilledValues(document: unknown, literal: readonly string[]
     .filter(({ text }) => !literals.has(text));
 }
 
+/** `variables` has the declared names. One that is still unfilled stands outside a patch. */
 export function unfilledFinding(
   { text, kind, path }: UnfilledValue,
   node: string,
   where: SourcePosition | undefined,
+  variables: readonly string[] = [],
 ): Finding {
+  const isDeclared = variables.some((name) => text === `\${${name}}`);
   const literalHint = `To keep it as literal text, add literal: [${JSON.stringify(text)}].`;
   const problem =
     kind === 'empty'
@@ -37,10 +40,10 @@ export function unfilledFinding(
         }
       : {
           rule: 'unresolved-placeholder' as const,
-          message: `\`${text}\` would be sent unchanged: a machine config is not a template`,
+          message: `\`${text}\` would be sent unchanged: ${isDeclared ? 'only patches expand variables' : 'a machine config is not a template'}`,
           hint: text.startsWith('${ichor.')
             ? NODE_VALUES
-            : `Write the value; for a secret, declare its source under \`variables\`. ${literalHint}`,
+            : `${isDeclared ? 'Move this setting into a patch, under `patches`' : 'Write the value; for a secret in a patch, declare its source under `variables`'}. ${literalHint}`,
         };
   // Empty variables and placeholders in files or manifests may be intended. They are warnings, unless the name suggests a secret.
   const mayBeIntended = kind === 'empty' || path.some((step) => PASS_THROUGH_KEYS.has(step));

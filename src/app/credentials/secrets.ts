@@ -45,12 +45,16 @@ export async function openBundle(host: Host, cluster: Cluster): Promise<SecretsB
   );
 }
 
-/** The bundle's recipients plus `backup.recipients`. */
-export async function backupRecipients(host: Host, cluster: Cluster): Promise<readonly string[]> {
+/** Empty if the bundle is missing or not encrypted. */
+export async function bundleRecipients(host: Host, cluster: Cluster): Promise<readonly string[]> {
   const path = bundlePath(host, cluster);
   const text = existsSync(path) ? await readFile(path, 'utf8') : '';
-  const ofBundle = await recipientsOfFile(text, path, identitiesOf(host, cluster));
-  return [...new Set([...(ofBundle ?? []), ...(cluster.backup?.recipients ?? [])])];
+  return (await recipientsOfFile(text, path, identitiesOf(host, cluster))) ?? [];
+}
+
+/** The bundle's recipients plus `backup.recipients`. */
+export async function backupRecipients(host: Host, cluster: Cluster): Promise<readonly string[]> {
+  return [...new Set([...(await bundleRecipients(host, cluster)), ...(cluster.backup?.recipients ?? [])])];
 }
 
 /** Returns a function that encrypts for the backup recipients, or undefined if there are no recipients. */

@@ -1,7 +1,10 @@
+import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
+import { defaultFile } from '../../../app/project/default-file.ts';
 import { IchorError } from '../../../base/errors.ts';
 import { wallClock } from '../../../base/system.ts';
 import {
+  createFileWithValue,
   decryptFile,
   encryptFile,
   rotateFile,
@@ -17,7 +20,7 @@ import type { CipherFlags } from './route.ts';
 import { shellWord } from '../../../base/shell-word.ts';
 
 export async function runEncrypt(this: IchorContext, flags: CipherFlags, file: string): Promise<void> {
-  const { form, recipients } = await encryptFile(optionsOf(this, file, flags));
+  const { form, recipients } = await encryptFile(newFileOptions(this, file, flags));
   say(
     this,
     `${file}: encrypted (${form}) for ${recipients.join(', ')}. Unencrypted copies in Git or in backups remain, so rotate any secret that was ever committed.`,
@@ -69,12 +72,25 @@ export async function runSet(this: IchorContext, _flags: object, file: string, k
     throw new IchorError('invalid-input', `no value for ${key} was provided on standard input`, {
       hint: `printf %s "$VALUE" | ichor secrets set ${shellWord(file)} ${shellWord(key)}`,
     });
-  await setFileValue(
-    { path: resolve(this.cwd, file), now: wallClock.date(), random: this.random, identities: identitiesOf(this) },
-    key.split('.'),
-    value,
-  );
+  const recipientHint = 'Write a .sops.yaml, or run this in the folder of a cluster.yaml whose bundle is encrypted.';
+  const options = { ...newFileOptions(this, file, {}), recipientHint, identities: identitiesOf(this) };
+  const recipients = await createFileWithValue(options, key.split('.'), value);
+  if (recipients !== undefined)
+    return say(this, `${file}: created with ${key}, encrypted for ${recipients.join(', ')}.`);
+  await setFileValue(options, key.split('.'), value);
   say(this, `${file}: ${key} set.`);
+}
+
+/** Without `--age` and `.sops.yaml`, a file is encrypted for those who can open the bundle of the cluster in this folder. */
+function newFileOptions(context: IchorContext, file: string, flags: CipherFlags) {
+  const fallbackRecipients = async (): Promise<readonly string[]> => {
+    if (!existsSync(resolve(context.cwd, defaultFile(context.cwd)))) return [];
+    const { loadFile } = await import('../../../app/project/cluster-file.ts');
+    const { bundleRecipients } = await import('../../../app/credentials/secrets.ts');
+    const { cluster } = await loadFile(context);
+    return cluster === undefined ? [] : bundleRecipients(context, cluster);
+  };
+  return { ...optionsOf(context, file, flags), fallbackRecipients };
 }
 
 function optionsOf(context: IchorContext, file: string, flags: CipherFlags) {

@@ -145,7 +145,15 @@ export interface CipherFlags {
 
 const encrypt = buildCommand<CipherFlags, [string], IchorContext>({
   loader: async () => (await import('./cipher.run.ts')).runEncrypt,
-  parameters: { flags: { age: recipientFlag }, positional: fileArgument },
+  parameters: {
+    flags: {
+      age: {
+        ...recipientFlag,
+        brief: 'The age public keys to encrypt for (default: those in .sops.yaml, else those of the cluster’s bundle)',
+      },
+    },
+    positional: fileArgument,
+  },
   docs: { brief: 'Encrypt a file in place: YAML with SOPS, other files with age' },
 });
 
@@ -186,7 +194,7 @@ const set = buildCommand<Record<never, never>, [string, string], IchorContext>({
     positional: {
       kind: 'tuple',
       parameters: [
-        { brief: 'The SOPS file', parse: String, placeholder: 'FILE' },
+        { brief: 'The SOPS file; created if it is missing', parse: String, placeholder: 'FILE' },
         { brief: 'Path of the value: tailscale.authKey', parse: String, placeholder: 'KEY' },
       ],
     },
