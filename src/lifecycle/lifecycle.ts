@@ -350,7 +350,8 @@ function runDepsOf(deps: LifecycleDeps, observer: LiveObserver, emit: Emit, cons
     hasNewSecrets: deps.hasNewSecrets,
     listBackups: deps.listBackups,
     admit: (machines) => observer.reach.admit(machines),
-    recordApplied: (stage, observation, signal) => recordApplied({ ...deps, observer, stage }, observation, signal),
+    recordApplied: (stage, observation, signal, sending) =>
+      recordApplied({ ...deps, observer, stage, sending }, observation, signal),
     verify: async (patienceMs, signal, absent) => (await status.verify(patienceMs, signal, absent)).conditions,
     assess: (known, patience, signal) => status.afterRun(known, patience, signal),
   };

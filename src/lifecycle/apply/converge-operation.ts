@@ -112,7 +112,7 @@ async function perform(run: Run, begun: ReadonlySet<string> = new Set()): Promis
   const { parts: deps, input, steps, request, progress, signal } = run;
   await validateOnNodes(run);
   // Record which settings come from the file before sending any, in case the run is killed.
-  await deps.recordApplied?.('begun', input.observation, signal);
+  await deps.recordApplied?.('begun', input.observation, signal, steps);
   await noteNewCluster(run);
   // Like `ichor shutdown`, a move to another place does not wait for a window.
   if (powersClusterOff(run.plan)) return runSteps(run.engine, steps, signal);
@@ -123,13 +123,14 @@ async function perform(run: Run, begun: ReadonlySet<string> = new Set()): Promis
   if (signal.aborted) return outcomes;
   if (refusal !== undefined) throw refusal;
   if (outcomes.some(({ kind }) => kind === 'failed')) {
-    if (input.observation.kubernetes.kind === 'unread') await recordAppliedAfterFailure(deps, signal);
+    const hasUnsent = outcomes.some(({ kind, step }) => kind !== 'done' && (traitsOf(step).sends ?? []).length > 0);
+    if (hasUnsent || input.observation.kubernetes.kind === 'unread') await recordAppliedAfterFailure(deps, signal);
     progress.conditions = await deps.verify(0, signal);
   }
   return outcomes;
 }
 
-/** Records the applied settings after a failed round. The record is stored in Kubernetes, which may have come up only during that round. */
+/** Records what a failed round has really applied. Kubernetes, which stores the record, may have come up only during that round. */
 async function recordAppliedAfterFailure(deps: RunDeps, signal: AbortSignal): Promise<void> {
   const nodes = deps.cluster.nodes.map(({ name }) => name);
   const seen = await deps.observer.observe({ nodes, facts: ['identity', 'config'], kubernetes: true }, signal);

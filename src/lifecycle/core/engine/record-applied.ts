@@ -10,9 +10,13 @@ import {
   writeApplied,
   type AppliedSettings,
 } from '../../../observe/machine-config/applied-settings.ts';
-import type { Digest } from '../../../observe/machine-config/digest.ts';
 import { canonicalJson } from '../../../observe/machine-config/digest.ts';
-import { settingIdsIn, type ConfigDifference } from '../../../observe/machine-config/diff.ts';
+import {
+  settingId,
+  settingIdsIn,
+  splitSettingId,
+  type ConfigDifference,
+} from '../../../observe/machine-config/diff.ts';
 import type { WantedConfig } from '../../../observe/machine-config/wanted-config.ts';
 import { valueOf, type ConfigObservation, type Observation } from '../../../observe/facts/observation.ts';
 import type { LiveObserver } from '../../../observe/observer/cluster-observer.ts';
@@ -25,12 +29,16 @@ import {
 import { noteSentSettings, readSentSettings, sentSettingKey } from '../../../observe/observer/sent-settings.ts';
 import { putRecord, RECORDS } from '../../../kubernetes/records.ts';
 import { recordVariables, type VariableDeps } from '../../../observe/observer/retired-variables.ts';
+import { traitsOf } from '../step/step-kind.ts';
+import type { Step } from '../step/step.ts';
 
 /** At the `begun` stage, settings that were deleted from the file stay in the record, since a staged config may still apply them. */
 export type ApplyStage = 'begun' | 'done';
 
 export interface RecordDeps extends VariableDeps {
   readonly stage: ApplyStage;
+  /** The steps that the run is about to take. */
+  readonly sending?: readonly Step[] | undefined;
   readonly observer: Pick<LiveObserver, 'kubernetes'>;
   readonly rendered: ReadonlyMap<string, WantedConfig>;
   readonly notes?: Notes;
@@ -38,8 +46,10 @@ export interface RecordDeps extends VariableDeps {
 
 /** Records which settings came from the file. Ignores errors: without the record, deleted settings are just reported instead of removed. */
 export async function recordApplied(deps: RecordDeps, observation: Observation, signal: AbortSignal): Promise<void> {
-  if (deps.notes !== undefined)
-    await noteSentSettings(deps.notes, desiredSettingMarks(deps, observation), deps.stage === 'done');
+  if (deps.notes !== undefined) {
+    const marks = desiredSettingMarks(deps, observation, await readSentSettings(deps.notes));
+    await noteSentSettings(deps.notes, marks, deps.stage === 'done');
+  }
   const session = deps.observer.kubernetes.session();
   if (session === undefined) return;
   try {
@@ -54,9 +64,9 @@ export async function recordApplied(deps: RecordDeps, observation: Observation, 
       const config = valueOf(facts.config);
       const wanted = deps.rendered.get(node);
       if (config === undefined || wanted === undefined) continue;
-      const marks = marksOf(config, wanted, deps.digest);
-      if (marks === undefined) continue;
       const former = before?.applied.get(recordedName(seen, before)) ?? new Set<string>();
+      const own = marksOf(deps, { node, config, wanted }, (mark) => former.has(mark));
+      if (own === undefined) continue;
       const left = config.differences.filter(isUnrequestedChange);
       // Keep former file settings that the node still runs or has staged. Running with `--prune` does not mark other settings as coming from
       // the file.
@@ -77,7 +87,7 @@ export async function recordApplied(deps: RecordDeps, observation: Observation, 
       const running = valueOf(facts.identity)?.hostname ?? node;
       const isRenamed = !deps.rendered.has(running) && before?.applied.has(running) === true;
       for (const name of isRenamed ? [node, running] : [node]) {
-        applied.set(name, new Set([...marks, ...kept]));
+        applied.set(name, new Set([...own.claimed, ...kept.filter((mark) => !own.unsent.has(mark))]));
         found.set(name, new Set(others));
       }
     }
@@ -90,26 +100,62 @@ export async function recordApplied(deps: RecordDeps, observation: Observation, 
 }
 
 /** The marks (short digests of config paths) of the file's settings on all nodes. For an unconfigured node, uses its future config. */
-function desiredSettingMarks({ rendered, digest }: RecordDeps, { nodes }: Observation): readonly string[] {
+function desiredSettingMarks(deps: RecordDeps, { nodes }: Observation, sent: ReadonlySet<string>): readonly string[] {
+  const { rendered, digest } = deps;
   return nodes.flatMap(({ node, facts }) => {
     const [config, wanted] = [valueOf(facts.config), rendered.get(node)];
     if (wanted === undefined) return [];
     const marks =
       config === undefined
         ? settingIdsIn(wanted.config).map((place) => markOf(digest, place))
-        : marksOf(config, wanted, digest);
+        : marksOf(deps, { node, config, wanted }, (mark) => sent.has(sentSettingKey(node, mark)))?.claimed;
     return (marks ?? []).map((mark) => sentSettingKey(node, mark));
   });
 }
 
-/** The marks (short digests of config paths) of the file's current settings, in the config format that the node uses. */
-function marksOf(config: ConfigObservation, wanted: WantedConfig, digest: Digest): readonly string[] | undefined {
+interface ComparedNode {
+  readonly node: string;
+  readonly config: ConfigObservation;
+  readonly wanted: WantedConfig;
+}
+
+/**
+ * The marks (short digests of config paths) of the file's current settings, in the config format that the node uses. The file claims a setting
+ * only if the node has its value, has it staged or is about to get it, or if the node has an earlier value from the file.
+ */
+function marksOf(
+  { digest, sending = [] }: RecordDeps,
+  { node, config, wanted }: ComparedNode,
+  wasClaimed: (mark: string) => boolean,
+): { readonly claimed: readonly string[]; readonly unsent: ReadonlySet<string> } | undefined {
   const isCompared = (form: string): boolean => digest(canonicalConfig(form)) === config.wantedDigest;
   const form =
     [wanted.config, ...(wanted.released === undefined ? [] : [wanted.released])].find(isCompared) ??
     wanted.older?.().find(isCompared);
   if (form === undefined) return undefined;
-  return settingIdsIn(form).map((place) => markOf(digest, place));
+  const staged = [...(config.wantedStored ?? []), ...(config.unwantedStored ?? [])].map(({ place }) => place);
+  const sent = sending.flatMap((step) => (step.node === node ? (traitsOf(step).sends ?? []) : []));
+  const underway = new Set([...staged, ...sent]);
+  const pending = new Map(
+    config.differences
+      .filter((one) => !isUnrequestedChange(one) && one.isInert !== true && !underway.has(one.place))
+      .map(({ place, change }) => [place, change]),
+  );
+  const settings = settingIdsIn(form).map((id) => {
+    const mark = markOf(digest, id);
+    const changes = pending.size === 0 ? [] : enclosingIds(id).flatMap((one) => pending.get(digest(one)) ?? []);
+    return { mark, isUnsent: changes.includes('added') || (changes.length > 0 && !wasClaimed(mark)) };
+  });
+  return {
+    claimed: settings.flatMap(({ mark, isUnsent }) => (isUnsent ? [] : mark)),
+    unsent: new Set(settings.flatMap(({ mark, isUnsent }) => (isUnsent ? mark : []))),
+  };
+}
+
+/** The ids of a setting and of all that contains it, since one difference may stand for a whole list or document. */
+function enclosingIds(id: string): readonly string[] {
+  const [document = '', ...steps] = splitSettingId(id);
+  return Array.from({ length: steps.length + 1 }, (_, length) => settingId(document, steps.slice(0, length)));
 }
 
 function hasPlace(difference: ConfigDifference): difference is ConfigDifference & { readonly place: string } {

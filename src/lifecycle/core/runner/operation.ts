@@ -128,7 +128,12 @@ export interface RunDeps extends Pick<
   /** Lets the observer and the steps reach machines that the file lacks. */
   readonly admit?: (machines: readonly MachineSpec[]) => void;
   /** Records the file's settings. Called before they are applied, and again afterwards. */
-  readonly recordApplied?: (stage: ApplyStage, observation: Observation, signal: AbortSignal) => Promise<void>;
+  readonly recordApplied?: (
+    stage: ApplyStage,
+    observation: Observation,
+    signal: AbortSignal,
+    sending?: readonly Step[],
+  ) => Promise<void>;
   /** Checks the health conditions until they are met or time runs out, and emits them as events. Leaves out the `absent` nodes. */
   readonly verify: (
     patienceMs: number,
