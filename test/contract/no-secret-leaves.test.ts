@@ -161,6 +161,24 @@ test('a variable that leaves the file together with its uses stays hidden', asyn
   expect(read('plan.json') + state()).not.toMatch(CANARY);
 });
 
+test('a variable within a list entry stays hidden when it changes, and when it leaves the file', async () => {
+  const { ichor, setValues, write, read, texts } = await homeLab('env');
+  const rule = '{ level: None, users: ["${DOMAIN}"] }';
+  const patches = `patches: [{ apiVersion: v1alpha1, kind: KubeAuditPolicyConfig, configuration: { apiVersion: audit.k8s.io/v1, kind: Policy, rules: [${rule}] } }]\n`;
+  const use = async (DOMAIN: string): Promise<void> => {
+    await setValues({ DOMAIN });
+    write('clusters/home.yaml', read('clusters/home.yaml').replace(PATCHES, patches));
+  };
+  const REMOVAL = /(?:remove|without) .*users: \[<redacted>\]/;
+  await use('canary1.example');
+  await ichor('apply --yes', 0);
+
+  await use('canary2.example');
+  expect(await ichor('plan', 2)).toMatch(REMOVAL);
+  write('clusters/home.yaml', texts['home'] ?? '');
+  expect(await ichor('plan', 2)).toMatch(REMOVAL);
+});
+
 test('a read-back that fails quotes no variable, and the next run finishes', async () => {
   const { ichor, setValues, simulation } = await homeLab('env');
   await setValues({ DOMAIN: 'canary1.example' });

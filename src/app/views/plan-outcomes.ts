@@ -15,7 +15,7 @@ import {
   type Step,
 } from '../../lifecycle/core/index.ts';
 import { nodeIn, valueOf } from '../../observe/facts/observation.ts';
-import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
+import { withContentShown, type ConfigDifference } from '../../observe/machine-config/diff.ts';
 import { SECRET } from '../../observe/machine-config/redact.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { namesIn, withNodes, type PlanViewInput } from './plan-view-input.ts';
@@ -179,7 +179,7 @@ function settingsOf({ observation }: PlanViewInput, step: Step): readonly Settin
 }
 
 export function settingText(difference: ConfigDifference): string {
-  const { document, path, change, from, to } = difference;
+  const { document, path, change, from, to } = withContentShown(difference);
   if (document === 'running') return notInEffectText(difference);
   const name = [document === 'v1alpha1' ? '' : document, path].filter((part) => part !== '').join(' ');
   const shown = (value: string | undefined): string => (value === undefined || value === SECRET ? '' : `: ${value}`);

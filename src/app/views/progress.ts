@@ -2,6 +2,7 @@
 import type { Condition } from '../../health/condition.ts';
 import { withoutNodeName, type Plan, type RunEvent, type Step } from '../../lifecycle/core/index.ts';
 import type { NodeObservation } from '../../observe/facts/observation.ts';
+import { withShortSettings } from './short-settings.ts';
 
 /** Steps that belong to no single node are shown under this name. */
 export const CLUSTER_ROW = 'cluster';
@@ -50,6 +51,7 @@ export const EMPTY_PROGRESS: Progress = {
 
 export function advance(progress: Progress, event: RunEvent): Progress {
   const set = (state: StepProgress['state'], text: string): Progress => withStep(progress, event, state, text);
+  const short = (text: string): string => withShortSettings(text, progress.steps.get(event.step ?? '')?.step);
   switch (event.kind) {
     case 'run-started':
       return { ...progress, startedAt: event.time };
@@ -58,14 +60,14 @@ export function advance(progress: Progress, event: RunEvent): Progress {
     case 'plan':
       return withPlan(progress, event.plan, event.time);
     case 'step-started':
-      return set('working', withoutNodeName(event.description, event.node));
+      return set('working', withoutNodeName(short(event.description), event.node));
     case 'step-waiting':
-      return set('working', `waiting for ${event.what}`);
+      return set('working', `waiting for ${short(event.what)}`);
     case 'step-progress':
       return event.message === ACCEPTED ? progress : set('working', event.message);
     case 'step-done':
     case 'step-skipped':
-      return { ...set('done', event.evidence), stepsDone: progress.stepsDone + 1 };
+      return { ...set('done', short(event.evidence)), stepsDone: progress.stepsDone + 1 };
     case 'step-failed':
       return set('failed', event.message);
     case 'step-replanned':

@@ -5,6 +5,7 @@ import { kindOf, withoutNodeName, type RunEvent } from '../../lifecycle/core/ind
 import { conditionText } from './conditions.ts';
 import { sizeOf } from './plan-view-input.ts';
 import { ACCEPTED, withoutPrefix, type Progress } from './progress.ts';
+import { withShortSettings } from './short-settings.ts';
 
 /** True if the event is worth showing to the user. `progress` must already include the event. */
 export function isWorthShowing(event: RunEvent, { steps }: Progress): boolean {
@@ -22,18 +23,20 @@ export function isWorthShowing(event: RunEvent, { steps }: Progress): boolean {
   }
 }
 
-export function describeEvent(event: RunEvent, { troubles }: Progress, isVerbose: boolean): string | undefined {
+export function describeEvent(event: RunEvent, { troubles, steps }: Progress, isVerbose: boolean): string | undefined {
+  const short = (text: string): string =>
+    isVerbose ? text : withShortSettings(text, steps.get(event.step ?? '')?.step);
   switch (event.kind) {
     case 'plan':
       return event.plan.steps.length === 0 ? undefined : sizeOf(event.plan);
     case 'step-started':
-      return isVerbose ? event.description : withoutNodeName(event.description, event.node);
+      return isVerbose ? event.description : withoutNodeName(short(event.description), event.node);
     case 'step-waiting':
       return `waiting for ${event.what} (${renderWait(event.sinceMs, event.expectedMs)})`;
     case 'step-progress':
       return event.message === ACCEPTED ? 'the request was accepted' : event.message;
     case 'step-done':
-      return `done: ${event.evidence}`;
+      return `done: ${short(event.evidence)}`;
     case 'step-skipped':
       return `already done: ${event.evidence}`;
     case 'step-replanned':

@@ -1,7 +1,7 @@
 import { IchorError } from '../../base/errors.ts';
 import { wallClock } from '../../base/system.ts';
 import { futurePatchOf, NEWEST } from '../../catalog/versions.ts';
-import { diffConfigs } from '../../observe/machine-config/diff.ts';
+import { settingDifferences, withContentShown, type ConfigDifference } from '../../observe/machine-config/diff.ts';
 import { markUnknown, unknownSettings } from '../../observe/machine-config/unknown-settings.ts';
 import { generateBundle } from '../../secrets/bundle.ts';
 import type { Cluster } from '../../spec/model.ts';
@@ -15,7 +15,7 @@ import type { DiffFlags } from './diff.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { loadFile } from '../../app/project/cluster-file.ts';
 
-type NodeDifference = ReturnType<typeof diffConfigs>[number] & { readonly node: string };
+type NodeDifference = ConfigDifference & { readonly node: string };
 
 export async function runDiff(this: IchorContext, flags: DiffFlags, left: string, right: string): Promise<void> {
   const bundle = await generateBundle({
@@ -33,7 +33,11 @@ export async function runDiff(this: IchorContext, flags: DiffFlags, left: string
     const other = after.get(node);
     if (other === undefined) return [];
     const unknown = [config, other].flatMap((one) => unknownSettings(one, futurePatchOf(NEWEST.minor)));
-    return diffConfigs(config, other).map((difference) => ({ node, ...markUnknown(difference, unknown) }));
+    return settingDifferences(config, other).map((difference) => {
+      // A place may contain a secret.
+      const { place: _, ...shown } = markUnknown(difference, unknown);
+      return { node, ...shown };
+    });
   });
   if (flags.output === 'json') printJson(this, { only, differences });
   else print(this, text({ differences, only }, stdoutColours(this)));
@@ -78,7 +82,7 @@ function text({ differences, only }: DiffResult, colours: ReturnType<typeof stdo
     nodes.length === 0 ? [] : [`Only in ${file}: ${nodes.join(', ')}`],
   );
   let node = '';
-  for (const difference of differences) {
+  for (const difference of differences.map(withContentShown)) {
     if (difference.node !== node) lines.push(`${colours.bold(difference.node)}:`);
     node = difference.node;
     const place = [difference.document, difference.path].filter((part) => part !== '').join(' ');

@@ -10,8 +10,10 @@ export interface Row {
 
 const GAP = 2;
 const MIN_TEXT_WIDTH = 24;
-/** The width used to align notes if the output is not a terminal. */
+/** The width used to align labels if the output is not a terminal. */
 const DEFAULT_COLUMNS = 80;
+/** Without a terminal, a longer text does not move the column of the notes, and has its note below. */
+const MAX_NOTED_WIDTH = 120;
 
 /** `columns` is the terminal width. If it is undefined, lines are not wrapped. */
 export function renderRows(rows: readonly Row[], columns: number | undefined): readonly string[] {
@@ -20,7 +22,10 @@ export function renderRows(rows: readonly Row[], columns: number | undefined): r
   const indent = widest(rows.map(({ label }) => label).filter((label) => textWidth(label) <= width * 0.4)) + GAP;
   const noteWidth = widest(rows.map(({ note = '' }) => note));
   const noted = rows.flatMap(({ text, note }) => (note === undefined ? [] : text));
-  const noteAt = Math.min(indent + widest(noted) + GAP, Math.max(indent + MIN_TEXT_WIDTH, width - noteWidth));
+  const noteAt =
+    columns === undefined
+      ? indent + widest(noted.filter((text) => textWidth(text) <= MAX_NOTED_WIDTH)) + GAP
+      : Math.min(indent + widest(noted) + GAP, Math.max(indent + MIN_TEXT_WIDTH, columns - noteWidth));
   return rows.flatMap(({ label, text, note }) => {
     const room =
       columns === undefined ? Infinity : (note === undefined ? columns : Math.min(columns, noteAt - GAP)) - indent;
@@ -43,14 +48,14 @@ interface Note {
   readonly columns: number | undefined;
 }
 
-/** Places the note beside the first line of text, or on its own line if it does not fit. */
+/** Places the note beside the first line of text, or on its own line if that text reaches into its column. */
 function withNote(
   lines: readonly string[],
   index: number,
   { note, noteAt, columns = Infinity }: Note,
 ): readonly string[] {
   const beside = pad(`${lines[index]}${' '.repeat(GAP)}`, noteAt) + note;
-  if (textWidth(beside) <= columns) return lines.with(index, beside);
+  if (textWidth(beside) <= Math.min(columns, noteAt + textWidth(note))) return lines.with(index, beside);
   return [...lines, ' '.repeat(Math.max(0, Math.min(noteAt, columns - textWidth(note)))) + note];
 }
 

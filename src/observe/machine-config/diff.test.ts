@@ -2,8 +2,9 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { stringify } from 'yaml';
 import { canonicalConfig } from './canonical.ts';
-import { diffConfigs } from './diff.ts';
+import { diffConfigs, settingDifferences, withContentShown } from './diff.ts';
 import { mayShow } from './redact.ts';
+import { markUnknown } from './unknown-settings.ts';
 
 const running = `
 machine:
@@ -87,6 +88,60 @@ cluster: {}
         expect(diffConfigs(left, right).length === 0).toBe(canonicalConfig(left) === canonicalConfig(right));
       }),
     );
+  });
+});
+
+describe('a list, a map or a document that changes', () => {
+  const document = (kind: string, fields: string): string => `{ apiVersion: v1alpha1, kind: ${kind}, ${fields} }`;
+  const added = (before: string, after: string) =>
+    settingDifferences(`${running}${before && `---\n${before}`}`, `${running}---\n${after}`);
+  const shown = (before: string, after: string) => added(before, after).map((one) => withContentShown(one).to);
+
+  test.each([
+    [
+      'KubeAuthenticationConfig',
+      'configuration: { jwt: [] }',
+      'configuration: { jwt: [{ issuer: { url: "https://id.example", audiences: [lab] }, claimMappings: { username: { claim: email } } }] }',
+      '[{issuer: {url: https://id.example, audiences: [lab]}, claimMappings: {username: {claim: email}}}]',
+    ],
+    [
+      'KubeAuditPolicyConfig',
+      'configuration: { rules: [{ level: Metadata }] }',
+      'configuration: { rules: [{ level: None, verbs: [get, list] }, { level: Metadata }] }',
+      '{level: None, verbs: [get, list]}',
+    ],
+    [
+      'NetworkRuleConfig',
+      '',
+      'name: kubelet, portSelector: { ports: [10250], protocol: tcp }, ingress: [{ subnet: 10.0.4.0/24 }]',
+      '{portSelector: {ports: [10250], protocol: tcp}, ingress: [{subnet: 10.0.4.0/24}]}',
+    ],
+  ])('is shown in full: %s', (kind, before, after, text) => {
+    expect(shown(before && document(kind, before), document(kind, after))).toEqual([text]);
+  });
+
+  test.each([
+    ['RegistryAuthConfig', 'name: r.example, username: canary, password: canary'],
+    ['WireguardConfig', 'name: wg0, privateKey: canary, peers: [{ presharedKey: canary, allowedIPs: [10.9.0.0/24] }]'],
+    ['ExtensionServiceConfig', 'name: a, environment: [A=canary], configFiles: [{ content: canary, mountPath: /a }]'],
+    ['UserVolumeConfig', 'name: a, encryption: { keys: [{ slot: 0, static: { passphrase: canary } }] }'],
+    ['KubeInlineManifestConfig', 'name: a, manifest: "{ kind: Secret, stringData: { a: canary } }"'],
+    ['KubeStaticPodConfig', 'name: a, pod: { spec: { containers: [{ args: [canary] }] } }'],
+    ['SideroLinkConfig', 'apiUrl: "https://omni.example?jointoken=canary", uniqueToken: canary'],
+  ])('shows no secret: %s', (kind, fields) => {
+    const differences = added('', document(kind, fields));
+
+    expect(differences).toHaveLength(1);
+    expect(JSON.stringify(differences)).not.toContain('canary');
+  });
+
+  test('shows nothing of a setting that is newer than Ichor', () => {
+    const unknown = [{ document: 'LaterConfig', path: '' }];
+
+    const marked = added('', document('LaterConfig', 'pin: canary')).map((one) => markUnknown(one, unknown));
+
+    expect(marked).toMatchObject([{ isUnknown: true }]);
+    expect(JSON.stringify(marked)).not.toContain('canary');
   });
 });
 

@@ -2,14 +2,15 @@
  * Diffs a running config against a wanted one, down to single values and list entries. The same traversal lists the differences and applies
  * the chosen ones, so nothing unlisted is ever sent.
  */
-import { fieldsOf, isRecord } from '../../base/record.ts';
+import { fieldsOf, isRecord, optional } from '../../base/record.ts';
 import { configValues, isEmpty, isEmptySetting, isSameValue, withoutEmpty } from '../../talos/config-values.ts';
 import { documentOf, encodeDocumentsFor, isPlainObject } from '../../talos/documents-text.ts';
 import { etcdAsDocuments, etcdAsFields, isEtcdDocument } from '../../talos/etcd-documents.ts';
+import { mayContainSecrets } from '../../base/secret-guesses.ts';
 import { canonicalJson } from './digest.ts';
 import { parseConfig, withWantedEphemerals, type Documents } from './canonical.ts';
 import type { ChangeEffect } from '../../talos/change-effects.ts';
-import { mayShow, SECRET } from './redact.ts';
+import { mayShow, SECRET, shownContent } from './redact.ts';
 
 /** One differing setting. Values that may be secret are replaced by `(secret)`. */
 export interface ConfigDifference {
@@ -19,6 +20,8 @@ export interface ConfigDifference {
   readonly change: 'added' | 'removed' | 'changed';
   readonly from?: string;
   readonly to?: string;
+  /** The lists and maps that `from` and `to` only summarise, and an added document, in full except for what may be secret. */
+  readonly content?: { readonly from?: string; readonly to?: string };
   /** The difference has no effect on the running node. */
   readonly isInert?: true;
   /** The setting comes from a newer Talos than Ichor knows, so its values are never shown. */
@@ -175,7 +178,8 @@ function walkConfigs({ running, wanted, ephemeral }: Configs, take: AcceptDiffer
     if (!after.has(document)) {
       if (take({ document, path: '', change: 'removed', place })) changed.set(document, undefined);
     } else if (!before.has(document)) {
-      if (take({ document, path: '', change: 'added', place })) changed.set(document, after.get(document));
+      const added = after.get(document);
+      if (take({ document, path: '', change: 'added', ...documentContent(added), place })) changed.set(document, added);
     } else {
       const one = before.get(document);
       const next = walk({ document, path: [], keys: [], steps: [] }, [one, after.get(document)], take);
@@ -292,17 +296,41 @@ export const IDENTIFYING: readonly string[] = [
 
 function difference(place: SettingPath, change: ConfigDifference['change'], [from, to]: Sides): SettingDifference {
   const { document, path, keys, steps } = place;
+  const content = { ...optional('from', contentOf(keys, from)), ...optional('to', contentOf(keys, to)) };
   return {
     document,
     path: path.join('.').replaceAll('.[', '['),
     change,
     ...(change === 'added' ? {} : { from: displayValue(keys, from) }),
     ...(change === 'removed' ? {} : { to: displayValue(keys, to) }),
+    ...(Object.keys(content).length > 0 && { content }),
     place: settingId(document, steps),
   };
 }
 
-/** Formats a value for display. Maps and lists are summarised, unless they are simple and cannot contain a secret. */
+/** Undefined if `displayValue` says as much. */
+function contentOf(keys: readonly string[], value: unknown): string | undefined {
+  if (typeof value !== 'object' || value === null || !displayValue(keys, value).startsWith('(')) return undefined;
+  const text = shownContent(keys, value);
+  return text === SECRET ? undefined : text;
+}
+
+/** The name of its kind counts as a key of the document. A manifest may hold any Secret. */
+function documentContent(document: unknown): Pick<ConfigDifference, 'content'> {
+  const { apiVersion: _, kind, name: __, ...settings } = fieldsOf(withoutEmpty(document));
+  if (typeof kind !== 'string' || mayContainSecrets(kind) || 'manifest' in settings) return {};
+  return Object.keys(settings).length === 0 ? {} : { content: { to: shownContent([], settings) } };
+}
+
+/** The difference as people review it: with its content in place of the summaries. */
+export function withContentShown<Difference extends ConfigDifference>(one: Difference): Difference {
+  return { ...one, ...one.content };
+}
+
+/**
+ * Formats a value for `from` and `to`. Maps and lists are summarised, unless they are simple and cannot contain a secret. Saved plans hash the
+ * result.
+ */
 function displayValue(keys: readonly string[], value: unknown): string {
   if (keys.includes('inlineManifests') && typeof value === 'object') return manifestNames(value);
   if (Array.isArray(value))

@@ -2,6 +2,7 @@
  * Decides which machine config values may be shown. A patch can put a secret anywhere, so a value is shown only if neither its path nor its
  * content suggests one.
  */
+import { isRecord } from '../../base/record.ts';
 import { mayBeSecretValue, mayContainSecrets } from '../../base/secret-guesses.ts';
 
 export const SECRET = '(secret)';
@@ -13,7 +14,21 @@ export function mayShow(path: readonly string[], value: string): boolean {
   if (value.length > MAX_SHOWN_LENGTH || value.includes('\n')) return false;
   // The names of feature gates have words such as `containers` and `token` in them.
   if (path.at(-2) === 'featureGates' && /^(true|false)$/.test(value)) return true;
-  return !path.some(mayContainSecrets) && !mayBeSecretValue(value);
+  return !isSecretPath(path) && !mayBeSecretValue(value);
+}
+
+/** A `username` with keys below it is no login: it says which claim of a token names the user. */
+function isSecretPath(path: readonly string[]): boolean {
+  return path.some((key, index) => mayContainSecrets(key) && !(key === 'username' && index < path.length - 1));
+}
+
+/** A value on one line, with `SECRET` for each part that may be one. Nothing is escaped, so that the redactor finds the values that it knows. */
+export function shownContent(path: readonly string[], value: unknown): string {
+  if (typeof value !== 'object' || value === null) return mayShow(path, String(value)) ? String(value) || '""' : SECRET;
+  if (isSecretPath(Array.isArray(value) ? path : [...path, ''])) return SECRET;
+  if (Array.isArray(value)) return `[${value.map((item) => shownContent(path, item)).join(', ')}]`;
+  const entries = isRecord(value) ? Object.entries(value) : [];
+  return `{${entries.map(([key, inner]) => `${key}: ${shownContent([...path, key], inner)}`).join(', ')}}`;
 }
 
 /** Redacts a kernel argument's value if it may be secret. URLs carry tokens in their query (`talos.config=`, `siderolink.api=`). */

@@ -34,8 +34,9 @@ export function markUnknown(difference: ConfigDifference, settings: readonly Unk
     ({ document, path }) => document === difference.document && (isWithinPath(own, path) || isWithinPath(path, own)),
   );
   if (setting === undefined) return difference;
+  const { content: _, ...summary } = difference;
   return {
-    ...difference,
+    ...summary,
     isUnknown: true,
     ...(difference.from !== undefined && { from: SECRET }),
     ...(difference.to !== undefined && { to: SECRET }),

@@ -1,12 +1,13 @@
 /** A reference yields only its current value. This pass teaches the redactor the former one, which a node still runs in the same setting. It needs no record. */
 import { patternOfRedacted, type Redactor } from '../../secrets/redact.ts';
 import { valueOf } from '../facts/observation.ts';
-import type { ConfigDifference } from '../machine-config/diff.ts';
+import { withContentShown, type ConfigDifference } from '../machine-config/diff.ts';
 import type { ObservationPass } from './passes.ts';
 
 export function formerSecretsPass(redactor: Redactor): ObservationPass {
   return async (seen) => {
-    for (const { facts } of seen.nodes) redactor.add(formerSecrets(valueOf(facts.config)?.differences ?? [], redactor));
+    for (const { facts } of seen.nodes)
+      redactor.add(formerSecrets((valueOf(facts.config)?.differences ?? []).map(withContentShown), redactor));
     return seen;
   };
 }

@@ -58,7 +58,7 @@ function quotedValues(node: NodeObservation): readonly string[] {
   const { differences = [], unwantedStored = [] } = valueOf(facts.config) ?? {};
   return [
     ...[...differences.filter(({ change }) => change !== 'added'), ...unwantedStored].flatMap(
-      ({ document, path, from, to }) => [document, path, from, to],
+      ({ document, path, from, to, content }) => [document, path, content?.from ?? from, content?.to ?? to],
     ),
     ...(valueOf(facts.nodeDrift) ?? []).flatMap(({ key, present }) => [key, present]),
     ...(valueOf(facts.ineffective) ?? []).map(({ running }) => running),

@@ -17,7 +17,7 @@ import {
   type Impact,
 } from '../../lifecycle/core/index.ts';
 import { valueOf } from '../../observe/facts/observation.ts';
-import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
+import { withContentShown, type ConfigDifference } from '../../observe/machine-config/diff.ts';
 import type { Badge, Difference, Note, PlanView, Row, Tone } from './model.ts';
 import { memoizeByObject } from '../../base/once.ts';
 
@@ -104,7 +104,7 @@ function riskSections(input: PlanViewInput): PlanView['risks'] {
 
 /** The observer has already hidden the values that may be secret. */
 export function differenceOf(difference: ConfigDifference): Difference {
-  const { document, path, change, from, to } = difference;
+  const { document, path, change, from, to } = withContentShown(difference);
   return {
     place: [document === 'v1alpha1' ? '' : document, path].join(' ').trim(),
     change,

@@ -1,4 +1,5 @@
 /** A plan under construction. Collects steps and fills in their ids, reasons and digests. */
+import { optional } from '../../../base/record.ts';
 import { canonicalJson } from '../../../observe/machine-config/digest.ts';
 import { valueOf, type FactName, type NodeObservation, unread } from '../../../observe/facts/observation.ts';
 import type { ConfigDifference } from '../../../observe/machine-config/diff.ts';
@@ -129,7 +130,14 @@ export function factDigests(
 function digestedValue({ facts }: NodeObservation, name: FactName): unknown {
   if (name === 'config' && facts.config.kind === 'read') {
     const { heldBackBy: _, firewall: __, ...earlier } = facts.config.value;
-    return earlier;
+    const { differences, unwantedStored, wantedStored } = earlier;
+    const summaries = (all: readonly ConfigDifference[] | undefined) => all?.map(({ content: ___, ...one }) => one);
+    return {
+      ...earlier,
+      differences: summaries(differences),
+      ...optional('unwantedStored', summaries(unwantedStored)),
+      ...optional('wantedStored', summaries(wantedStored)),
+    };
   }
   if (name !== 'disks') return valueOf<unknown>(facts[name] ?? unread('absent'));
   return valueOf(facts.disks)?.map((disk) => {
