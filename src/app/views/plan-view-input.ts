@@ -2,7 +2,7 @@
 import { renderDuration } from '../../base/duration.ts';
 import { groupBy, nodeNames } from '../../base/node-names.ts';
 import { counted } from '../../base/plural.ts';
-import type { Plan } from '../../lifecycle/core/index.ts';
+import { awaitedNodes, type Plan } from '../../lifecycle/core/index.ts';
 import type { Observation } from '../../observe/facts/observation.ts';
 import type { Cluster } from '../../spec/model.ts';
 
@@ -48,5 +48,16 @@ export function withNodes(
 
 /** Formats a plan's step count and estimated duration, such as `1 step, about 20 s`. */
 export function sizeOf({ steps, estimateMs }: Pick<Plan, 'steps' | 'estimateMs'>): string {
-  return `${counted(steps.length, 'step')}, about ${renderDuration(estimateMs)}`;
+  return `${counted(steps.length, 'step')}, ${timeOf({ steps, estimateMs }, renderDuration)}`;
+}
+
+/** `about 20 s`, followed by any wait whose length nobody knows. */
+export function timeOf(
+  { steps, estimateMs }: Pick<Plan, 'steps' | 'estimateMs'>,
+  format: (ms: number) => string,
+): string {
+  const awaited = awaitedNodes(steps);
+  if (awaited.length === 0) return `about ${format(estimateMs)}`;
+  const wait = `the wait for ${nodeNames(awaited)}`;
+  return estimateMs === 0 ? `as long as ${wait}` : `about ${format(estimateMs)}, plus ${wait}`;
 }

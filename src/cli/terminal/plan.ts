@@ -1,7 +1,7 @@
 /** Renders a plan for approval: its changes, risks and duration. */
 import { emptyPlanText } from '../../app/views/plan-outcomes.ts';
 import { isRisk } from '../../app/views/plan-risks.ts';
-import { sizeOf } from '../../app/views/plan-view-input.ts';
+import { sizeOf, timeOf } from '../../app/views/plan-view-input.ts';
 import { roughDuration } from '../../base/duration.ts';
 import { counted, plural } from '../../base/plural.ts';
 import { isStopped, type Plan } from '../../lifecycle/core/index.ts';
@@ -44,6 +44,6 @@ export function findingsNotShownInPlan({ steps, findings, consents = [] }: Plan)
 }
 
 function renderTime({ plan, isVerbose }: PlanScreen): string {
-  const time = isVerbose === true ? sizeOf(plan) : `About ${roughDuration(plan.estimateMs)}`;
+  const time = isVerbose === true ? sizeOf(plan) : timeOf(plan, roughDuration).replace(/^a/, 'A');
   return plan.path === undefined ? `${time}.` : `${time} for this version; ${plan.path.length - 1} more to follow.`;
 }

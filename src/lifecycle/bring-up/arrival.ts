@@ -31,17 +31,22 @@ export function planArrival(draft: Draft, node: NodeSpec): void {
   if (observed.reached.kind === 'unreachable') {
     // `binding` would refuse a silent node whose Node is still Ready, and `apply` only waits for that one.
     const vm = draft.inventory.bindings.find(({ spec }) => spec.name === node.name)?.vm;
+    const waitsFor = plannedStepIds(draft, [
+      `create-vm/${node.name}`,
+      `start-vm/${node.name}`,
+      `power-on/${node.name}`,
+      `power-cycle/${node.name}`,
+    ]);
+    const isOpenEnded = waitsFor.length === 0 && registeredNode(node.name, draft.input.observation) !== undefined;
     reachNode.add(draft, {
       node: node.name,
-      args: { lacksIso: vm?.kind === 'managed' ? vm.machine.hasEmptyDrive : undefined },
+      args: {
+        lacksIso: vm?.kind === 'managed' ? vm.machine.hasEmptyDrive : undefined,
+        ...(isOpenEnded && { isOpenEnded }),
+      },
       because: observed.reached.why,
       facts: [reachedDigest(draft, observed)],
-      waitsFor: plannedStepIds(draft, [
-        `create-vm/${node.name}`,
-        `start-vm/${node.name}`,
-        `power-on/${node.name}`,
-        `power-cycle/${node.name}`,
-      ]),
+      waitsFor,
       waitingFor: `${node.name} to answer`,
       estimateMs: isVirtual ? ESTIMATES_MS.reachVirtual : ESTIMATES_MS.reachMetal,
     });

@@ -37,6 +37,7 @@ export { saveBestDatabase } from './precautions/save-database.ts';
 export type { Operation, Reading, RunRequest, RunResult } from './runner/operation.ts';
 export { withConsents, withoutRefusedWork } from './runner/reading.ts';
 export type { NodeDifference } from './step/draft.ts';
+export { awaitedNodes } from './step/estimates.ts';
 export { withoutNodeName, type Outcome } from './step/outcome.ts';
 export type { Rotation } from './step/rotation-tools.ts';
 export { refuseDuringTry } from './step/send-config.ts';

@@ -9,6 +9,7 @@ import { groupBy } from '../../base/node-names.ts';
 import { counted } from '../../base/plural.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import {
+  awaitedNodes,
   barringFindings,
   isEmpty,
   kindOf,
@@ -44,7 +45,7 @@ export const planView = memoizeByObject((result: PollResult): PlanView => {
   return {
     headline: headlineOf(input),
     tone: planBadge(result).tone,
-    duration: hasSteps ? roughDuration(plan.estimateMs) : undefined,
+    duration: hasSteps && awaitedNodes(plan.steps).length === 0 ? roughDuration(plan.estimateMs) : undefined,
     command: hasSteps ? `ichor apply --file ${shellWord(cluster.file)}` : undefined,
     outcomes: outcomeRows(input).map(({ change, names, text, note }) => ({ change, label: names, text, note })),
     risks: riskSections(input),

@@ -263,7 +263,11 @@ async function dryRunConfig({ name, session, options }: OpenNode, config: string
 
 function outcome({ impact, args }: ApplyStep): Outcome {
   const { disk = '', kubernetes, without = [], mayRun, hasNoKnownContent } = args;
-  if (mayRun === true) return { goal: 'wait for NODES', does: ['install it only if it answers in maintenance mode'] };
+  if (mayRun === true)
+    return {
+      goal: 'wait for NODES',
+      does: ['then apply what has changed in the file', 'install it only if it answers in maintenance mode'],
+    };
   // `/dev/sda: WD Black, serial 2TB1, 2000.4 GB (1863.0 GiB); holds STATE`
   const [, path, model, size] = /^(\S+): (.*?)(?:, serial .*)?, ([\d.]+) GB /.exec(disk) ?? [];
   const install = path === undefined ? 'install Talos' : `install Talos on ${path}`;

@@ -15,8 +15,8 @@ import type { NodeStep } from '../../core/step/step.ts';
 import { failOnWrongMachine } from '../../core/step/wrong-machine.ts';
 import { pendingFirstAnswer, INSTALL_DEADLINE_MS } from '../whereabouts.ts';
 
-/** `lacksIso`: the machine is a VM with an empty CD drive. */
-type ReachStep = NodeStep<{ preparesPlan?: true; lacksIso?: true }>;
+/** `lacksIso`: the machine is a VM with an empty CD drive. `isOpenEnded`: it is a node of the cluster, and no step starts it. */
+type ReachStep = NodeStep<{ preparesPlan?: true; lacksIso?: true; isOpenEnded?: true }>;
 
 export const reachNode = defineStep<ReachStep>({
   kind: 'reach-node',

@@ -197,8 +197,13 @@ export function configChangeSketch(draft: Draft, change: PendingChange): Sketch<
     facts: factDigests(draft, observed, ['config']),
     waitsFor: after,
     waitingFor: `the changes to be in effect on ${node.name}`,
-    estimateMs: restarts.length === 0 ? ESTIMATES_MS.apply : ESTIMATES_MS.restart,
+    estimateMs: changeMs(restarts),
   };
+}
+
+function changeMs(restarts: readonly string[]): number {
+  if (restarts.includes('kube-apiserver')) return ESTIMATES_MS.restartApiServer;
+  return restarts.length === 0 ? ESTIMATES_MS.apply : ESTIMATES_MS.restart;
 }
 
 function shownChange(difference: ConfigDifference): string {

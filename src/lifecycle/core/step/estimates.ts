@@ -17,6 +17,8 @@ export const ESTIMATES_MS = {
   apply: 5_000,
   /** Restarting a kubelet or a static pod. */
   restart: 30_000,
+  /** Moving the VIP away, restarting the API server and seeing it stay up. Measured: 195 to 245 s for three. */
+  restartApiServer: 65_000,
   /** Pulling a Kubernetes release's images, on all nodes in parallel. */
   pullKubernetes: 60_000,
   /** Pulling the installer, writing the disk, rebooting. A server's firmware takes most of it. */
@@ -49,11 +51,25 @@ export const ESTIMATES_MS = {
   relayout: 6 * MINUTE,
 } as const;
 
-/** The duration of the longest dependency chain. `steps` must be in dependency order. */
+/** The nodes for whose return the steps wait, which takes as long as somebody needs to bring them back. */
+export function awaitedNodes(steps: readonly Step[]): readonly string[] {
+  return steps.filter(isOpenEnded).flatMap(({ node }) => node ?? []);
+}
+
+function isOpenEnded({ args }: Step): boolean {
+  return args['isOpenEnded'] === true;
+}
+
+/** The duration of the longest dependency chain, without an open-ended wait and what follows it. `steps` must be in dependency order. */
 export function criticalPathMs(steps: readonly Step[]): number {
   const endOf = new Map<string, number>();
+  const open = new Set<string>();
   let longest = 0;
   for (const step of steps) {
+    if (isOpenEnded(step) || step.waitsFor.some((id) => open.has(id))) {
+      open.add(step.id);
+      continue;
+    }
     const start = Math.max(0, ...step.waitsFor.map((id) => endOf.get(id) ?? 0));
     const end = start + step.estimateMs;
     endOf.set(step.id, end);
