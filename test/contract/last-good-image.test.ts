@@ -134,3 +134,21 @@ test.each([[[1]], [[1, 2, 3]]])(
     expect(inside.simulation.inspect().map(({ stage }) => stage)).toEqual(planes.map(() => 'running'));
   },
 );
+
+test('a wait for a boot names the service that hangs, and what it waits for', async () => {
+  const kill = new AbortController();
+  const waits: string[] = [];
+  const world = await operatorWorld(file(HANGS), {
+    ...OPTIONS,
+    inside: await applied(file('')),
+    onEvent(event) {
+      if (event.kind !== 'step-waiting' || !event.what.includes('finish booting')) return;
+      waits.push(event.what);
+      if (event.what.includes('ext-')) kill.abort();
+    },
+  });
+
+  await world.apply(kill.signal);
+
+  expect(waits.at(-1)).toMatch(/^cp-1 to finish booting; .*ext-qemu-guest-agent waits for \S/);
+});

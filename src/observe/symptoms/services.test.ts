@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { ServiceInfo } from '../../talos-api/port.ts';
-import { failedPull, readServiceProblems, serviceProblem } from './services.ts';
+import { failedPull, readServiceProblems, serviceProblem, serviceWaits } from './services.ts';
 
 const IMAGE = 'registry.k8s.io/etcd:v3.6.12';
 const failure = (why: string): string => `retrying error: failed to pull image "${IMAGE}": ${why}`;
@@ -69,4 +69,17 @@ test.each([
   const problems = await readServiceProblems(Object.assign(Object.create(null), { session, options: {}, services }));
 
   expect(problems.map((problem) => problem.refused)).toEqual([refused]);
+});
+
+test('of the services that wait, only those are named that wait for no other of them', () => {
+  const services = [
+    ['apid', 'Running', 'Health check successful'],
+    ['kubelet', 'Waiting', 'Waiting for service "cri" to be "up", network'],
+    ['cri', 'Waiting', 'Waiting for volume "/var/lib" to be mounted'],
+    ['etcd', 'Waiting', 'Error running Containerd(etcd), going to restart forever'],
+  ].map(([id = '', state = '', message = '']): ServiceInfo => {
+    return { id, state, health: 'unknown', message, events: [{ state, message, atMs: 0 }] };
+  });
+
+  expect(serviceWaits(services)).toEqual(['cri waits for volume "/var/lib" to be mounted']);
 });

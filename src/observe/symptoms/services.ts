@@ -53,6 +53,17 @@ export function readServiceProblems(source: ProblemSource): Promise<readonly Nod
   return Promise.all(problems.map((problem) => withEtcdRefusal(source, problem)));
 }
 
+/** What the services that have not started wait for. A service that waits for another waiting one is left out, since that one has the cause. */
+export function serviceWaits(services: readonly ServiceInfo[]): readonly string[] {
+  const waiting = services.flatMap(({ id, state, events }) => {
+    const [, what] = /^Waiting for (.*)/.exec(events.at(-1)?.message ?? '') ?? [];
+    return state === 'Waiting' && what !== undefined ? { id, what } : [];
+  });
+  return waiting
+    .filter(({ what }) => !waiting.some(({ id }) => what.includes(`service "${id}"`)))
+    .map(({ id, what }) => `${id} waits for ${condenseMessage(what)}`);
+}
+
 /** Searches etcd's log for a rejected flag. etcd prints its usage text after that error, so the last line does not show the cause. */
 async function withEtcdRefusal(source: ProblemSource, problem: NodeProblem): Promise<NodeProblem> {
   if (problem.service !== 'etcd' || problem.kind !== 'crash' || problem.refused !== undefined) return problem;

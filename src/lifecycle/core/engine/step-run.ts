@@ -1,6 +1,7 @@
 /** Runs one step to its outcome: observe, judge, act if needed and allowed, and repeat. All waiting for a step happens in this loop. */
 import { hasSecondNode } from '../../../observe/facts/kubernetes-nodes.ts';
 import { assertNever, IchorError, messageOf, type IchorErrorCode } from '../../../base/errors.ts';
+import { optional } from '../../../base/record.ts';
 import { monotonic, sleep } from '../../../base/system.ts';
 import type { BudgetHolds } from './budget-holds.ts';
 import type { DisruptionLog } from './disrupted-nodes.ts';
@@ -142,8 +143,9 @@ export class StepRun {
         await this.#queue(signal);
         continue;
       }
-      const wait = this.#withBootAnswer(turn.wait);
-      const cause = wait.isQueued === true ? undefined : await this.#causes.current(this.#latestObservation, signal);
+      const known = this.#withBootAnswer(turn.wait);
+      const cause = known.isQueued === true ? undefined : await this.#causes.current(this.#latestObservation, signal);
+      const wait = { ...optional('note', this.#causes.bootNote(this.#latestObservation)), ...known };
       if (cause?.isFinal === true && !this.#isDue) return this.#report.fail(refusalError(cause));
       const spent = monotonic(engine.clock) - this.#startedAt;
       if (spent >= kind.deadlineMs) return this.#report.fail(this.#deadlineError(wait, spent, cause));

@@ -3,11 +3,12 @@ import { IchorError } from '../../../base/errors.ts';
 import { monotonic } from '../../../base/system.ts';
 import { readNodeProblems } from '../../../observe/symptoms/node-problems.ts';
 import { hintFor, type NodeProblem } from '../../../observe/symptoms/problem.ts';
+import { serviceWaits } from '../../../observe/symptoms/services.ts';
 import { controlPlanes } from '../../../spec/model.ts';
 import { openNode, type OpenNode } from '../step/change-node.ts';
 import { readRunningConfig } from '../step/send-config.ts';
 import type { StepTools } from '../step/step-context.ts';
-import { nodeIn, type Observation } from '../../../observe/facts/observation.ts';
+import { nodeIn, valueOf, type Observation } from '../../../observe/facts/observation.ts';
 import { isRefusedIn } from '../../../observe/machine-config/refused-config.ts';
 import { withReadCache } from '../../../observe/observer/cached-session.ts';
 import { traitsOf } from '../step/step-kind.ts';
@@ -30,6 +31,7 @@ const MAX_MISSES = 2;
 
 export class WaitCauses {
   readonly #tools: Tools;
+  readonly #node: string | undefined;
   readonly #nodes: readonly string[];
   readonly #neededComponents: readonly string[];
   readonly #restartsAtOnce: boolean;
@@ -39,6 +41,7 @@ export class WaitCauses {
   #askedAt: number;
   #cause: WaitCause | undefined;
   #misses = 0;
+  #bootWaits: string | undefined;
 
   /** For a cluster-wide step, the causes are read from the control planes. */
   constructor(tools: Tools, step: Step) {
@@ -48,8 +51,17 @@ export class WaitCauses {
     this.#neededComponents = needsComponents;
     this.#restartsAtOnce = restartsService;
     this.#tools = tools;
+    this.#node = node;
     this.#nodes = node === undefined ? controlPlanes(tools.cluster).map(({ name }) => name) : [node];
     this.#askedAt = monotonic(tools.clock);
+  }
+
+  /** What the services of the step's node wait for while it boots. That is no problem in itself, so it is not a cause. */
+  bootNote(seen: Observation | undefined): string | undefined {
+    const node = this.#node === undefined || seen === undefined ? undefined : nodeIn(seen, this.#node);
+    const isBooting = node !== undefined && valueOf(node.facts.stage)?.stage === 'booting';
+    if (!isBooting) this.#bootWaits = undefined;
+    return this.#cause === undefined ? this.#bootWaits : undefined;
   }
 
   /** Discards the cause, which the step's call has made stale. */
@@ -83,7 +95,9 @@ export class WaitCauses {
     try {
       const node = await openNode(name, { reach: this.#tools.reach, signal });
       if (node === undefined) return undefined;
-      const reported = await readNodeProblems(withReadCache(node.session), node.options);
+      const session = withReadCache(node.session);
+      const reported = await readNodeProblems(session, node.options);
+      this.#bootWaits = serviceWaits(await session.serviceList(node.options)).join('; ') || undefined;
       const problems = this.#isPlannedOutage ? reported.filter((one) => !followsFromOutage(one)) : reported;
       const final = await this.#findFinal(node, problems);
       let first = final ?? problems[0];
