@@ -103,7 +103,12 @@ test('the consent that the finding names brings the rename back into the plan', 
   );
   await pinPod(world);
 
-  expect((await world.plan()).plan.steps.map(({ id }) => id)).toContain('rename-node/attic');
+  const { steps, findings } = (await world.plan()).plan;
+
+  expect(steps.map(({ id }) => id)).toContain('rename-node/attic');
+  expect(findings.map(({ message }) => message).filter((message) => message.includes('default/db'))).toEqual([
+    expect.stringContaining('bound to the name w-1, and stays down after the rename'),
+  ]);
 });
 
 test('status still counts the steps of a refused plan as drift', async () => {

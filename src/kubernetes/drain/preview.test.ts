@@ -255,3 +255,24 @@ describe('operator-managed budgets', () => {
     );
   });
 });
+
+describe('a rename', () => {
+  const pinned = (name: string) => ({ nodeSelector: { 'kubernetes.io/hostname': name } });
+  const messagesFor = (pods: readonly PlacedPod[]): string =>
+    previewDrain('a', load({ pods, localClaims: new Map([['n/data', 'a']]) }), { renamedTo: 'attic' })
+      .map(({ message }) => message)
+      .join('\n');
+
+  test.each([
+    ['a pin', pinned('a')],
+    ['a local volume', { volumes: [{ persistentVolumeClaim: { claimName: 'data' } }] }],
+  ])('promises no return to a pod with %s', (_, spec) => {
+    expect(messagesFor([pod('db', { spec })])).toBe('n/db is bound to the name a, and stays down after the rename');
+  });
+
+  test('strands no workload that is already pinned to the new name', () => {
+    const next = pod('next', { node: '', phase: 'Pending', ready: false, spec: pinned('attic') });
+
+    expect(messagesFor([pod('db', { spec: pinned('a') }), next])).toContain('outage until this node is back');
+  });
+});

@@ -47,28 +47,56 @@ export interface DrainPreviewOptions {
   readonly without?: ReadonlySet<string>;
   /** True if the node is being removed permanently. */
   readonly isForGood?: boolean;
+  /** The name with which the node returns, if that is another. */
+  readonly renamedTo?: string | undefined;
 }
 
 export function previewDrain(
   node: string,
   load: ClusterLoad,
-  { without = new Set(), isForGood = false }: DrainPreviewOptions = {},
+  { without = new Set(), isForGood = false, renamedTo }: DrainPreviewOptions = {},
 ): readonly DrainRemark[] {
   const leaving = load.pods.filter((pod) => pod.node === node && needsEviction(pod));
   const unplaceable = unschedulableElsewhere(node, leaving, load);
+  const stranded = strandedByRename(node, renamedTo, load);
+  const returning = (pods: readonly PlacedPod[]) => pods.filter((pod) => !stranded.includes(pod));
   const budgets = load.budgets.filter((budget) => !without.has(budgetName(budget)));
   return [
     ...overlappingBudgetRemarks(leaving, budgets),
     ...budgets.flatMap((budget) => budgetRemark(budget, leaving, { node, unplaceable, load }) ?? []),
     ...suspendedOperatorBudgetRemarks(leaving, load.budgets, without),
     ...finalizerRemarks(leaving),
-    ...placementRemarks(leaving, unplaceable, load, isForGood),
+    ...strandedRemarks(node, stranded),
+    ...placementRemarks(returning(leaving), returning(unplaceable), load, isForGood),
     ...(isForGood ? [] : barrierRemarks(node, unplaceable, load)),
-    ...replicaRemarks(node, leaving, load.pods),
+    ...replicaRemarks(node, returning(leaving), load.pods),
     ...unmanagedRemarks(node, load.pods),
     ...dataRemarks(leaving),
     ...hostPathRemarks(leaving),
   ];
+}
+
+/** The node's pods that cannot return to it under its new name: by a local volume, or by a pin that their workload has not moved yet. */
+export function strandedByRename(from: string, to: string | undefined, load: ClusterLoad): readonly PlacedPod[] {
+  if (to === undefined) return [];
+  const claims = claimsOn(from, load);
+  const remaining = new Set([to, ...load.nodes.flatMap(({ name }) => (name === from ? [] : name))]);
+  const workloadOf = ({ namespace, name, controller }: PlacedPod): string => `${namespace}/${controller?.name ?? name}`;
+  const repinned = new Set(load.pods.filter(({ pinnedTo }) => pinnedTo?.includes(to)).map(workloadOf));
+  const isPinned = (pod: PlacedPod): boolean =>
+    pod.pinnedTo?.some((name) => remaining.has(name)) === false && !repinned.has(workloadOf(pod));
+  return load.pods.filter(
+    (pod) =>
+      pod.node === from &&
+      stopsWithNode(pod) &&
+      (isPinned(pod) || pod.claims.some((claim) => claims.includes(`${pod.namespace}/${claim}`))),
+  );
+}
+
+export function strandedRemarks(from: string, pods: readonly PlacedPod[]): readonly DrainRemark[] {
+  if (pods.length === 0) return [];
+  const [is, stays] = [plural(pods.length, 'is', 'are'), plural(pods.length, 'stays', 'stay')];
+  return [remark('no-room', `${namesOf(pods)} ${is} bound to the name ${from}, and ${stays} down after the rename`)];
 }
 
 function overlappingBudgetRemarks(leaving: readonly PlacedPod[], budgets: readonly Budget[]): readonly DrainRemark[] {

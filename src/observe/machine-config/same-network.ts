@@ -45,7 +45,7 @@ export function withoutSameNetwork<T extends DifferencePath>(
   );
 }
 
-function isHostnameChange({ document, path }: DifferencePath): boolean {
+export function isHostnameChange({ document, path }: DifferencePath): boolean {
   // `stableHostname` counts too: it decides whether a default hostname derives from the MAC or from the address.
   return document === 'HostnameConfig' || /^machine\.(network\.hostname|features\.stableHostname)$/.test(path);
 }

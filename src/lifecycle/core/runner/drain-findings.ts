@@ -5,15 +5,24 @@ import { readLoad } from '../../../kubernetes/drain/load.ts';
 import { podName, stopsWithNode } from '../../../kubernetes/drain/pods.ts';
 import {
   previewDrain,
+  strandedByRename,
+  strandedRemarks,
   type ClusterLoad,
   type DrainPreviewOptions,
+  type DrainRemark,
   type SchedulingNode,
 } from '../../../kubernetes/drain/preview.ts';
 import { CORDON } from '../../../kubernetes/drain/taints.ts';
 import { whyStorageWaits } from '../../../kubernetes/gates/storage.ts';
 import type { ObjectServer } from '../../../kubernetes/port.ts';
 import { hasNodeForPodsOf, hasOtherNodes, registeredNode } from '../../../observe/facts/kubernetes-nodes.ts';
-import type { KubernetesNodeObservation, Observation } from '../../../observe/facts/observation.ts';
+import {
+  nodeIn,
+  valueOf,
+  type KubernetesNodeObservation,
+  type Observation,
+} from '../../../observe/facts/observation.ts';
+import { isHostnameChange } from '../../../observe/machine-config/same-network.ts';
 import { byRule } from '../../../reference/rules/rules.ts';
 import type { Finding } from '../../../spec/finding.ts';
 import { skippedGates, type Confirmed } from '../consent/consent.ts';
@@ -22,7 +31,7 @@ import { isDisruption } from '../plan/invariants.ts';
 import type { Plan } from '../plan/plan.ts';
 import { uncordon } from '../precautions/uncordon.ts';
 import type { StepTools } from '../step/step-context.ts';
-import { traitsOf } from '../step/step-kind.ts';
+import { sends, traitsOf } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
 import { wipedDataWithoutApi } from './data-without-api.ts';
 import { lostDataFindings } from './lost-claims.ts';
@@ -67,9 +76,10 @@ export async function withDrainFindings(
   const uncordoned = afterUncordons(plan, observation, load);
   const findings = nodes.flatMap((name) => {
     const node = registeredNode(name, observation);
-    return node === undefined
-      ? []
-      : nodeDrainFindings(name, node, { ...uncordoned, previewOptions: { without, isForGood: isDeleted(name) } });
+    if (node === undefined) return [];
+    const renamedTo = node.name !== name && changesHostname(name, plan, observation) ? name : undefined;
+    const previewOptions = { without, isForGood: isDeleted(name), renamedTo };
+    return nodeDrainFindings(name, node, { ...uncordoned, previewOptions });
   });
   const takesDown = nodes.length > 0 || wiping.some((step) => traitsOf(step).takesVolumeDown);
   const isGated = takesDown && hasOtherNodes(observation);
@@ -87,6 +97,12 @@ export async function withDrainFindings(
       ...lost,
     ],
   };
+}
+
+function changesHostname(name: string, { steps }: Plan, observation: Observation): boolean {
+  const seen = nodeIn(observation, name);
+  const changes = ((seen && valueOf(seen.facts.config))?.differences ?? []).filter(isHostnameChange);
+  return steps.some((step) => step.node === name && changes.some((change) => sends(step, change)));
 }
 
 /** The mark is only for `shownActions`. The engine decides again when the node's turn comes. */
@@ -171,14 +187,19 @@ function nodeDrainFindings(
   node: KubernetesNodeObservation,
   { load, observation, previewOptions }: DrainContext,
 ): readonly Finding[] {
-  if (!hasNodeForPodsOf(node, observation)) return podOutageFindings(name, node, load);
-  return previewDrain(node.name, load, previewOptions).map(({ kind, blocks, message, hint }) => ({
+  const findingOf = ({ kind, blocks, message, hint }: DrainRemark): Finding => ({
     severity: blocks ? 'warning' : 'notice',
     rule: `drain-${kind}`,
     message: `${name}: ${message}`,
     node: name,
     ...(hint === undefined ? {} : { hint }),
-  }));
+  });
+  if (hasNodeForPodsOf(node, observation)) return previewDrain(node.name, load, previewOptions).map(findingOf);
+  const stranded = strandedByRename(node.name, previewOptions.renamedTo, load);
+  return [
+    ...strandedRemarks(node.name, stranded).map(findingOf),
+    ...podOutageFindings(name, node, { ...load, pods: load.pods.filter((pod) => !stranded.includes(pod)) }),
+  ];
 }
 
 const MAX_NAMED_PODS = 5;
