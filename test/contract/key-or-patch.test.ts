@@ -21,6 +21,9 @@ const VM = 'url: "https://pve.example:8006", token: { env: T }, node: a, vmid: 3
 const ON_VM = `w: { platform: nocloud, hardware: [qemu], proxmox: { ${VM} } }`;
 const TPM_KEY = '{ provider: luks2, keys: [{ slot: 0, tpm: {} }] }';
 const SECOND_MAC = '"00:23:24:00:00:12"';
+const PODS = 'network: { pods: 10.42.0.0/16 }';
+const PATCHED_PODS = patches('{ cluster: { network: { podSubnets: [10.42.0.0/16] } } }');
+const tailscale = (options: string) => `features: { tailscale: { authKey: { env: K }, ${options} } }`;
 
 /** The expected findings, the key, the equal patch followed by the forms that people write by hand, and what all files have. */
 type Row = readonly [expected: string, key: string, patches: string | readonly string[], common?: string];
@@ -266,6 +269,8 @@ const SETTINGS: readonly Row[] = [
     'endpoint: { url: "https://k8s.a.ts.net:6443", outside: a proxy }',
     `${patches('{ cluster: { controlPlane: { endpoint: "https://k8s.a.ts.net:6443" } } }')}, accept: [{ rule: endpoint-differs, reason: intended }]`,
   ],
+  ['warning ts-routes-part', PODS, PATCHED_PODS, tailscale('routes: [10.42.0.0/16]')],
+  ['', PODS, PATCHED_PODS, tailscale('routes: [10.42.0.0/16, 10.96.0.0/12]')],
   [
     'warning bond-unmonitored',
     'w: { links: [{ name: bond0, bond: { interfaces: [eno1, eno2], mode: active-backup } }] }',
@@ -295,6 +300,29 @@ function judgeAlike(talos: string, rows: readonly Row[]): void {
 }
 
 describe.each(['v1.13.9', 'v1.14.1'])('on Talos %s', (talos) => judgeAlike(talos, SETTINGS));
+
+describe('a feature is built from the keys, so a patch that it cannot follow is reported', () => {
+  const TAINT = on('w', registered('{ key: a, effect: NoSchedule }'));
+  const longhorn = (install: string) =>
+    `volumes: { a: { disk: hdd, minSize: 1GB } }, features: { longhorn: { volume: a, install: ${install} } }`;
+
+  test.each([
+    ['warning ts-routes-part', tailscale('routes: cluster'), PODS, PATCHED_PODS],
+    ['warning feature-taint', longhorn('true'), 'w: { taints: { a: NoSchedule } }', TAINT],
+    ['', longhorn('{ values: { global: { tolerations: [{ operator: Exists }] } } }'), '', TAINT],
+  ])('%s with %s', async (expected, common, key, patch) => {
+    expect([await judged('', common, key), await judged('', common, patch)]).toEqual(['', expected]);
+  });
+
+  test('nodes that accept the route to a patched range are only warned, since earlier releases let them', async () => {
+    const accepting = tailscale('routes: [10.42.0.0/16], acceptRoutes: true');
+
+    expect([await judged('', accepting, PODS), await judged('', accepting, PATCHED_PODS)]).toEqual([
+      'error ts-accept-own',
+      'warning ts-accept-own',
+    ]);
+  });
+});
 
 const kernelArgument = (expected: string, argument: string, common?: string): Row => [
   expected,

@@ -32,6 +32,14 @@ export interface FeatureUse {
   readonly cluster: FeatureCluster;
 }
 
+/** What a node really gets, whether by a key or by a patch. */
+export interface RenderedSettings {
+  /** The ranges of the pods and of the Services. */
+  readonly ranges: readonly string[];
+  /** Taints that repel pods, except for the control-plane taint. */
+  readonly taints: readonly { readonly key: string; readonly effect: string }[];
+}
+
 export interface FeatureNode {
   readonly name: string;
   readonly role: 'controlplane' | 'worker';
@@ -165,6 +173,8 @@ export interface FeatureDefinition {
   /** Names of the ExtensionServiceConfig documents that `config` makes. */
   readonly serviceConfigs?: readonly string[];
   readonly lint?: (use: FeatureUse) => readonly FeatureRemark[];
+  /** Checks the feature against the rendered config. `use` has only what the keys say, since the feature is an input of that config. */
+  readonly lintRendered?: (use: FeatureUse, rendered: RenderedSettings) => readonly FeatureRemark[];
   /** Validates the value of a secret option. The remark must not reveal the value. */
   readonly checkSecret?: (option: string, value: string, options: FeatureOptions) => FeatureRemark | undefined;
   /** Warns about options that expire soon, such as an auth key. */

@@ -1,6 +1,8 @@
 /** A feature's in-cluster objects, and the node label that schedules its pods if only some nodes have the feature. */
+import { isRecord } from '../../base/record.ts';
+import { byRule } from '../../reference/rules/rules.ts';
 import { nodeLabels } from './documents.ts';
-import type { FeatureDocument, FeatureUse } from './feature.ts';
+import type { FeatureDocument, FeatureRemark, FeatureUse, RenderedSettings } from './feature.ts';
 
 export const CONTROL_PLANE_TAINT = 'node-role.kubernetes.io/control-plane';
 
@@ -56,6 +58,21 @@ export function tolerationsOf(
   return [...taints]
     .toSorted(([one], [other]) => (one < other ? -1 : 1))
     .map(([, { key, effect }]) => ({ key, operator: 'Exists', effect }));
+}
+
+/** Reports the taints that `tolerationsOf` misses because a patch sets them, unless the user's own values may tolerate them. */
+export function lintTolerations({ node, options }: FeatureUse, { taints }: RenderedSettings): readonly FeatureRemark[] {
+  const { install } = options;
+  if (!install || (isRecord(install) && ('values' in install || 'manifests' in install))) return [];
+  // `storageNodes` usually leaves such a node out.
+  if (node.isChosen !== true && node.taints?.some(({ key }) => key === CONTROL_PLANE_TAINT)) return [];
+  return taints
+    .filter(({ key, effect }) => !node.taints?.some((own) => own.key === key && own.effect === effect))
+    .map(({ key }) => ({
+      ...byRule('feature-taint'),
+      message: `the storage pods cannot run on \`${node.name}\`: they do not tolerate the taint ${key}, which a patch sets`,
+      hint: 'Move the taint to the node’s `taints`, or leave the node out with the feature’s `nodes`.',
+    }));
 }
 
 function labelOf(feature: string): string {

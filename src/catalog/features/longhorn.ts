@@ -5,7 +5,7 @@ import { isAtLeastMinor } from '../version.ts';
 import { PERSISTENCE_TEST, type FeatureAddon } from './addon.ts';
 import { talosDocument } from './documents.ts';
 import type { FeatureDefinition, FeatureDocument, FeatureRemark, FeatureUse } from './feature.ts';
-import { featureNodeLabels, featureNodeSelector, storageNodes, tolerationsOf } from './in-cluster.ts';
+import { featureNodeLabels, featureNodeSelector, lintTolerations, storageNodes, tolerationsOf } from './in-cluster.ts';
 import { textOption } from './options.ts';
 
 const PROVISIONER = 'driver.longhorn.io';
@@ -53,6 +53,7 @@ export const LONGHORN: FeatureDefinition = {
     },
   ],
   lint: longhornLint,
+  lintRendered: lintTolerations,
   checks: ({ options, node }) => {
     const name = volumeOf(options);
     const volume = dataVolume(options, node);

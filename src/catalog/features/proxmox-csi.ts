@@ -3,7 +3,7 @@ import { byRule } from '../../reference/rules/rules.ts';
 import { PERSISTENCE_TEST } from './addon.ts';
 import { kubeletArguments, nodeLabels } from './documents.ts';
 import type { FeatureDefinition, FeatureDocument, FeatureRemark, FeatureUse } from './feature.ts';
-import { isOnAllNodes, storageNodes, tolerationsOf } from './in-cluster.ts';
+import { isOnAllNodes, lintTolerations, storageNodes, tolerationsOf } from './in-cluster.ts';
 import { textOption } from './options.ts';
 
 const PROVISIONER = 'csi.proxmox.sinextra.dev';
@@ -36,6 +36,7 @@ export const PROXMOX_CSI: FeatureDefinition = {
     };
   },
   lint: proxmoxLint,
+  lintRendered: lintTolerations,
   checks: () => [
     { kind: 'node-label', anyOf: [ZONE], setBy: 'Talos' },
     { kind: 'pods', namespace: NAMESPACE, selector: 'app.kubernetes.io/name=proxmox-csi-plugin' },

@@ -1,7 +1,14 @@
 /** Runs Tailscale on the node through the extension's containerboot. Also works with Headscale. */
 import { byRule } from '../../reference/rules/rules.ts';
 import { lanAddresses, serviceConfig } from './documents.ts';
-import type { FeatureConfig, FeatureDefinition, FeatureOptions, FeatureRemark, FeatureUse } from './feature.ts';
+import type {
+  FeatureConfig,
+  FeatureDefinition,
+  FeatureOptions,
+  FeatureRemark,
+  FeatureUse,
+  RenderedSettings,
+} from './feature.ts';
 import { ENVIRONMENT_OPTION, environmentLines, mapOption, secretOption, textOption, textsOption } from './options.ts';
 import { lintOperator, tailnetAddon } from './tailnet.ts';
 
@@ -40,6 +47,7 @@ export const TAILSCALE: FeatureDefinition = {
   isOverlay: true,
   config,
   lint,
+  lintRendered: lintRoutes,
   checkSecret: (option, value, options) => (option === 'authKey' ? checkKey(value, options) : undefined),
   remind,
   checks: ({ options, cluster }) => [
@@ -107,7 +115,7 @@ function upArguments(options: FeatureOptions): string | undefined {
 
 function lint(use: FeatureUse): readonly FeatureRemark[] {
   const { options, cluster, node } = use;
-  const remarks: FeatureRemark[] = [...lintRoutes(use), ...lintOperator(use)];
+  const remarks: FeatureRemark[] = [...lintOperator(use)];
   const own = mapOption(options, 'environment');
   if (
     options['authKey'] === undefined &&
@@ -159,15 +167,17 @@ function lint(use: FeatureUse): readonly FeatureRemark[] {
   return remarks;
 }
 
-function lintRoutes(use: FeatureUse): readonly FeatureRemark[] {
+function lintRoutes(use: FeatureUse, { ranges }: RenderedSettings): readonly FeatureRemark[] {
   const { options, cluster } = use;
   const routes = advertisedRoutes(use);
-  const inner = [...cluster.pods, ...cluster.services];
-  const advertisesOwn = routes.some((route) => inner.includes(route));
+  const written = [...cluster.pods, ...cluster.services];
+  const advertisesOwn = routes.some((route) => ranges.includes(route));
   if (options['acceptRoutes'] === true && advertisesOwn && cluster.featureNodeCount > 1) {
     return [
       {
-        ...byRule('ts-accept-own'),
+        // Earlier releases have built clusters with such a patch, and their files must not be refused.
+        severity: routes.some((route) => ranges.includes(route) && written.includes(route)) ? 'error' : 'warning',
+        rule: 'ts-accept-own',
         message:
           'nodes that accept routes and advertise the cluster’s networks would send the cluster’s traffic through the tailnet',
         hint: 'Remove `acceptRoutes`, or advertise other networks.',
@@ -175,13 +185,17 @@ function lintRoutes(use: FeatureUse): readonly FeatureRemark[] {
       },
     ];
   }
-  const missing = advertisesOwn ? inner.filter((cidr) => !routes.includes(cidr)) : [];
+  const isWhole = textsOption(options, 'routes').includes('cluster');
+  const missing = advertisesOwn || isWhole ? ranges.filter((cidr) => !routes.includes(cidr)) : [];
   if (missing.length === 0) return [];
+  const isPatched = missing.some((cidr) => !written.includes(cidr));
   return [
     {
       ...byRule('ts-routes-part'),
-      message: `the routes cover some of the cluster’s networks, but not ${missing.join(' and ')}`,
-      hint: 'Set `routes: cluster` to advertise the pod and service networks of the cluster file.',
+      message: `the routes ${advertisesOwn ? 'cover some of the cluster’s networks, but not' : 'do not cover'} ${missing.join(' and ')}`,
+      hint: isPatched
+        ? '`routes: cluster` does not see the ranges of a patch. List them under `routes`, or move them to `network.pods` and `network.services`.'
+        : 'Set `routes: cluster` to advertise the pod and service networks of the cluster file.',
       option: 'routes',
     },
   ];

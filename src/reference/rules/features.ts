@@ -36,6 +36,12 @@ export const FEATURE_RULES = {
     '`ichor explain FEATURE` lists the values.',
   ],
   'feature-order': ['error', 'Features depend on each other in a cycle.', 'Remove one `after`.'],
+  'feature-taint': [
+    'warning',
+    'A patch taints a storage node. The add-on tolerates only the taints under `taints`, so its volumes do not work there.',
+    'Move the taint to `taints`, or leave the node out of the feature.',
+    'advice',
+  ],
   'flux-credentials': [
     'error',
     "The credentials do not fit the repository's URL.",
@@ -142,9 +148,10 @@ export const FEATURE_RULES = {
   ],
   'proxmox-csi-url': ['error', 'The Proxmox CSI driver has no API URL.', 'Set the option `url`.'],
   'ts-accept-own': [
-    'error',
-    "Nodes accept routes and advertise the cluster's own networks, so cluster traffic would go through the tailnet.",
+    'error or warning',
+    "Nodes accept routes and advertise the cluster's own networks, so cluster traffic would go through the tailnet. It is a warning if only a patch sets those networks.",
     'Remove `acceptRoutes`, or advertise other networks.',
+    'advice',
   ],
   'ts-auth-once': [
     'warning',

@@ -2,16 +2,18 @@
 import { plural } from '../../base/plural.ts';
 import type { FeatureRemark } from '../../catalog/features/feature.ts';
 import { FEATURES, findFeature } from '../../catalog/features/features.ts';
+import { CONTROL_PLANE_TAINT } from '../../catalog/features/in-cluster.ts';
 import { checkOptions } from '../../catalog/features/options.ts';
 import { nearest } from '../../catalog/nearest.ts';
 import { isAtLeastMinor } from '../../catalog/version.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../finding.ts';
-import type { Cluster, Feature, NodeSpec } from '../model.ts';
-import { featureDependency, featuresOf, installedFeatures } from '../node-features.ts';
+import { controlPlanes, type Cluster, type Feature, type NodeSpec } from '../model.ts';
+import { featureDependency, featuresOf, installedFeatures, type NodeFeature } from '../node-features.ts';
 import { declaredVolumes } from '../node-volumes.ts';
 import { listAt, valueAt } from '../patch-facts.ts';
 import { parseSecretReference } from '../secret-reference.ts';
+import { appliedTaints } from './registration.ts';
 import {
   findingAt,
   type LintedCluster,
@@ -28,7 +30,8 @@ export const featureRules: readonly LintRule[] = [
   { name: 'install options apply to the add-on', check: checkInstallOptions },
 ];
 
-export const containerdRules: readonly ConfigRule[] = [
+export const featureConfigRules: readonly ConfigRule[] = [
+  { name: 'each feature fits the rendered configs of its nodes', check: checkRendered },
   { name: 'no patch writes the same containerd file as a feature', check: checkContainerd },
   { name: 'containerd config fragments match its version', check: checkObsoleteCriTables },
 ];
@@ -114,13 +117,33 @@ function hasDependencyCycle(features: readonly Feature[], start: Feature): boole
   return false;
 }
 
-/** A finding that is identical on several nodes is reported once. */
 function checkNodes(cluster: LintedCluster): readonly Finding[] {
+  return findingsOnNodes(cluster, ({ definition, use }) => definition.lint?.(use));
+}
+
+function checkRendered(cluster: ConfiguredCluster): readonly Finding[] {
+  const [plane] = controlPlanes(cluster);
+  const { pods, services } = (plane && cluster.configOf(plane)?.kubernetes) ?? cluster.network;
+  return findingsOnNodes(cluster, ({ definition, use }, node) =>
+    definition.lintRendered?.(use, {
+      ranges: [...pods, ...services],
+      taints: appliedTaints(cluster, node).filter(
+        ({ key, effect }) => effect !== 'PreferNoSchedule' && key !== CONTROL_PLANE_TAINT,
+      ),
+    }),
+  );
+}
+
+/** A finding that is identical on several nodes is reported once. */
+function findingsOnNodes(
+  cluster: LintedCluster,
+  remarksOf: (feature: NodeFeature, node: NodeSpec) => readonly FeatureRemark[] | undefined,
+): readonly Finding[] {
   const found = new Map<string, Finding>();
   for (const node of cluster.nodes) {
-    for (const { feature, definition, use } of featuresOf(cluster, node)) {
-      for (const remark of definition.lint?.(use) ?? []) {
-        const finding = featureFinding(cluster, feature, remark);
+    for (const own of featuresOf(cluster, node)) {
+      for (const remark of remarksOf(own, node) ?? []) {
+        const finding = featureFinding(cluster, own.feature, remark);
         const key = `${finding.rule}\0${finding.message}`;
         if (!found.has(key)) found.set(key, finding);
       }

@@ -15,7 +15,7 @@ import { cniRule } from './cni.ts';
 import { controlPlaneRules } from './control-plane.ts';
 import { diskKeyRules } from './disk-keys.ts';
 import { endpointConfigRules, endpointRules } from './endpoint.ts';
-import { featureRules, containerdRules } from './features.ts';
+import { featureConfigRules, featureRules } from './features.ts';
 import { hostnameRule } from './hostname.ts';
 import { imageRules, imageConfigRules } from './image.ts';
 import { inlineManifestRule } from './inline-manifests.ts';
@@ -89,7 +89,7 @@ const LINT_RULES: readonly LintRule[] = [
 
 /** Rules that check the rendered machine configs. */
 const CONFIG_RULES: readonly ConfigRule[] = [
-  ...containerdRules,
+  ...featureConfigRules,
   ...imageConfigRules,
   ...kernelArgumentRules,
   ...endpointConfigRules,
