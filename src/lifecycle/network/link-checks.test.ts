@@ -124,3 +124,40 @@ patches:
 
   expect(findings).toMatchObject(isMissing ? [{ severity: 'error', rule: 'link-missing' }] : []);
 });
+
+const alias = (number: number): string =>
+  `{ apiVersion: v1alpha1, kind: LinkAliasConfig, name: port${number}, selector: { match: '${OWN} == "${macOf(number)}"' } }`;
+const BOND = `bond: { mode: active-backup, deviceSelectors: [{ permanentAddr: "${macOf(1)}" }, { permanentAddr: "${macOf(2)}" }] }`;
+const UNMANAGED = 'address: { unmanaged: 10.0.4.11 }';
+const BOND_PATCH = `{ machine: { network: { interfaces: [{ interface: bond0, ${BOND} }] } } }`;
+
+test.each([
+  ['its key', `address: 10.0.4.11/24, link: bond0, links: [{ name: bond0, ${BOND} }]`, '', true],
+  ['a v1alpha1 patch', `${UNMANAGED}, patches: [${BOND_PATCH}]`, '', true],
+  [
+    'documents',
+    `${UNMANAGED}, patches: [${alias(1)}, ${alias(2)}, { apiVersion: v1alpha1, kind: BondConfig, name: bond0, bondMode: active-backup, links: [port1, port2] }]`,
+    '',
+    true,
+  ],
+  ['a patch for all machines, which may list the cards of each', UNMANAGED, BOND_PATCH, false],
+])('the missing port of a bond from %s', async (_, own, shared, isReported) => {
+  const cluster = await loadSound(`ichor: 1
+name: a
+endpoint: https://10.0.4.11:6443
+talos: v1.13.9
+kubernetes: v1.36.3
+patches: [${shared}]
+nodes:
+  a: { role: controlplane, install: { disk: /dev/sda }, ${own} }
+  b: { role: worker, address: { unmanaged: 10.0.4.12 }, install: { disk: /dev/sda } }
+`);
+  const messagesWith = (second: number): readonly string[] =>
+    cluster.nodes
+      .slice(0, 1)
+      .flatMap((node) => checkLinks(cluster, node, [link('enp1s0', macOf(1)), link('enp2s0', macOf(second))]))
+      .map(({ message }) => message);
+
+  expect(messagesWith(2)).toEqual([]);
+  expect(messagesWith(9)).toEqual(isReported ? [expect.stringContaining(`bond bond0 has the port ${macOf(2)}`)] : []);
+});

@@ -11,7 +11,6 @@ import { primaryLink } from '../../spec/lint/node-network.ts';
 import { PRIMARY_LINK_DELETED_HINT } from '../../spec/lint/overridden-network.ts';
 import { linkNamingOf } from '../../spec/link-naming.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
-import { linkForm } from '../../spec/network/link-forms.ts';
 import { PRIMARY_ALIAS } from '../../spec/network/wanted-links.ts';
 import { describeSelector, type EffectiveLink } from '../../talos/effective/links.ts';
 import { matchesGlob } from '../../images/disks/expression.ts';
@@ -49,7 +48,7 @@ export function checkLinks(
           physical,
         ),
   );
-  return [...findings, ...missingAliases(cluster, node, physical), ...missingPorts(node, links, physical)];
+  return [...findings, ...missingAliases(cluster, node, physical), ...missingPorts(cluster, node, links, physical)];
 }
 
 /** A shared config may have aliases for cards that only some machines have, so only the loss of the node's address or endpoint is an error. */
@@ -76,28 +75,31 @@ function missingAliases(cluster: Cluster, node: NodeSpec, physical: readonly Obs
   });
 }
 
-/** Talos builds a bond or bridge from the ports that it finds, and silently ignores missing ones. */
+/** Talos builds a bond or bridge from the ports that it finds, and silently ignores missing ones. A shared patch may list every machine's. */
 function missingPorts(
+  cluster: Cluster,
   node: NodeSpec,
   links: readonly EffectiveLink[],
   physical: readonly ObservedLink[],
 ): readonly LinkFinding[] {
   const isChecked = (mac: string): boolean =>
     links.some(({ selector }) => selector.kind === 'mac' && selector.mac === mac);
-  return node.links.map(linkForm).flatMap(({ ports, ownName, type }) =>
-    ports.flatMap((port): readonly LinkFinding[] =>
-      port.kind !== 'mac' || isChecked(port.mac) || findLinkByMac(port.mac, physical) !== undefined
-        ? []
-        : [
-            {
-              severity: 'error',
-              rule: 'link-missing',
-              message: `${node.name}: the ${type} ${ownName ?? ''} has the port ${port.mac}, which the machine does not have; it has ${physical.map(describe).join(', ')}`,
-              hint: 'Correct the MAC of the port.',
-            },
-          ],
-    ),
-  );
+  const isShared = (mac: string): boolean =>
+    cluster.nodes.some(
+      ({ name, patches }) => name !== node.name && patches.some(({ text }) => text.toLowerCase().includes(mac)),
+    );
+  return links.flatMap(({ portMacs = [], names: [name = ''], bond }) => {
+    const missing = portMacs.filter((mac) => findLinkByMac(mac, physical) === undefined);
+    const hasPort = missing.length < portMacs.length;
+    return missing
+      .filter((mac) => !isChecked(mac) && !(hasPort && isShared(mac)))
+      .map((mac): LinkFinding => ({
+        severity: 'error',
+        rule: 'link-missing',
+        message: `${node.name}: the ${bond === undefined ? 'bridge' : 'bond'} ${name} has the port ${mac}, which the machine does not have; it has ${physical.map(describe).join(', ')}`,
+        hint: 'Correct the MAC of the port.',
+      }));
+  });
 }
 
 /** A `deviceSelector` may give the MAC as a glob. */

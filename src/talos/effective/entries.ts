@@ -40,6 +40,8 @@ export interface LinkEntry {
   /** The name of a VLAN's parent link. Empty if a selector chooses the parent. */
   readonly parent?: string;
   readonly bond?: EffectiveBond;
+  /** The MAC addresses by which a bond or bridge selects ports. They may be globs. */
+  readonly portMacs?: readonly string[];
 }
 
 export interface EffectiveBond {
@@ -84,7 +86,14 @@ export function deviceEntries(legacy: ConfigRecord, aliases: ReadonlyMap<string,
       return { ...deviceSettings(vlan), ...own, isVirtual: true, isConfigured: true };
     });
     const bond = isRecord(device['bond']) && { bond: bondOf(device['bond']) };
-    const own = { ...deviceSettings(device), selector, isVirtual, isConfigured: true, ...bond };
+    const own = {
+      ...deviceSettings(device),
+      selector,
+      isVirtual,
+      isConfigured: true,
+      ...bond,
+      ...portsOf(device['bond'] ?? device['bridge'], aliases),
+    };
     return [{ ...own, ...(name !== undefined && { name }) }, ...vlans];
   });
 }
@@ -125,6 +134,7 @@ export function documentEntry(
     isVirtual: kind !== 'LinkConfig',
     ...(kind === 'VLANConfig' && { parent: textAt(value, 'parent') ?? '' }),
     ...(kind === 'BondConfig' && { bond: bondOf(value) }),
+    ...((kind === 'BondConfig' || kind === 'BridgeConfig') && portsOf(value, aliases)),
   };
 }
 
@@ -137,6 +147,15 @@ function bondOf(value: ConfigRecord): EffectiveBond {
     mayHaveSeveralPorts: count > 1 || selectors.some((one) => one.kind !== 'mac' || one.mac.includes('*')),
     isMonitored: Number(value['miimon']) > 0 || Number(value['arpInterval']) > 0,
   };
+}
+
+function portsOf(group: unknown, aliases: ReadonlyMap<string, LinkSelector>): Pick<LinkEntry, 'portMacs'> {
+  const names = [...listAt(group, 'links'), ...listAt(group, 'interfaces')];
+  const portMacs = [
+    ...names.map((name) => selectorOfName(String(name), aliases)),
+    ...listAt(group, 'deviceSelectors').filter(isRecord).map(selectorOf),
+  ].flatMap((port) => (port.kind === 'mac' ? port.mac : []));
+  return portMacs.length === 0 ? {} : { portMacs };
 }
 
 /** An alias such as `net%d` names its links `net0`, `net1` and so on. */

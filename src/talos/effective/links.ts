@@ -51,6 +51,7 @@ function joinLinks(one: EffectiveLink, other: EffectiveLink): EffectiveLink {
   const mtu = other.mtu ?? one.mtu;
   const parent = one.parent ?? other.parent;
   const bond = other.bond ?? one.bond;
+  const portMacs = other.portMacs ?? one.portMacs;
   return {
     selector: RANK[other.selector.kind] < RANK[one.selector.kind] ? other.selector : one.selector,
     names: [...new Set([...one.names, ...other.names])],
@@ -64,6 +65,7 @@ function joinLinks(one: EffectiveLink, other: EffectiveLink): EffectiveLink {
     isVirtual: one.isVirtual || other.isVirtual,
     ...(parent !== undefined && { parent }),
     ...(bond !== undefined && { bond }),
+    ...(portMacs !== undefined && { portMacs }),
     isConfigured: one.isConfigured || other.isConfigured,
   };
 }
