@@ -120,7 +120,13 @@ function vmFindings(node: NodeSpec, { facts }: NodeObservation): readonly Findin
   const texts =
     vm?.kind === 'absent'
       ? [`its \`proxmox\` keys are not in effect until \`vmid\` names its VM: there is no VM ${vm.vmid}`]
-      : (vm?.unapplied ?? []).map((setting) => `${setting} is not in effect until it is changed in Proxmox VE`);
+      : [
+          ...(vm?.unapplied ?? []).map((setting) => `${setting} is not in effect until it is changed in Proxmox VE`),
+          ...(vm?.largerDisks ?? []).map(
+            ({ key, from, to }) =>
+              `the ${to} of \`proxmox.${key}\` are not in effect until the VM is created again: the disk has ${from}, and Proxmox VE cannot shrink it`,
+          ),
+        ];
   return texts.map((text) => findingAboutNode(node, { ...byRule('not-in-effect'), message: `${node.name}: ${text}` }));
 }
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { VirtualMachine } from '../../spec/virtual-machine.ts';
-import { editedOptions, hardwareEdits } from './hardware.ts';
+import { editedOptions, hardwareEdits, largerDisks } from './hardware.ts';
 import type { PendingOptions, VmOptions } from './port.ts';
 
 const GIB = 2n ** 30n;
@@ -100,4 +100,13 @@ test.each(ROWS.map((row) => [row[0], row] as const))('%s', (_, [, wish, config, 
 
   const sent = editedOptions(edits, { ...SAME, ...config });
   expect(edits.map(({ change, action, option }) => `${change} ${action} ${option}=${sent[option]}`)).toEqual(expected);
+});
+
+test.each<[string, Partial<VirtualMachine>, VmOptions, readonly string[]]>([
+  ['an equal disk', {}, {}, []],
+  ['a size that is rounded up', { diskBytes: 64n * GIB - 1000n }, { scsi0: 'a:vm-301-disk-1,size=65540M' }, []],
+  ['the system disk', { diskBytes: 32n * GIB }, {}, ['disk']],
+  ['a data disk', DATA, { scsi1: 'a:vm-301-disk-2,size=200G,serial=data1' }, ['disks.data1']],
+])('disks that the file wants smaller: %s', (_, wanted, config, keys) => {
+  expect(largerDisks({ ...WANTED, ...wanted }, { ...SAME, ...config }).map(({ key }) => key)).toEqual(keys);
 });

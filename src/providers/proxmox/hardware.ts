@@ -290,6 +290,27 @@ export function unappliedDiskSettings({ vmid = 0, disks = [] }: VirtualMachine, 
   });
 }
 
+export type LargerDisk = Omit<HardwareDifference, 'change'>;
+
+/** The disks that the file wants smaller, which Proxmox cannot do. Less than a GiB counts as a storage's rounding. */
+export function largerDisks(vm: VirtualMachine, config: VmOptions): readonly LargerDisk[] {
+  const disks = disksOf(vm.vmid ?? 0, config);
+  const attached = matchDataDisks(vm.disks ?? [], disks);
+  return [
+    { key: 'disk', bytes: vm.diskBytes, found: disks.find(({ role }) => role === 'system') },
+    ...(vm.disks ?? []).map(({ name, sizeBytes }, index) => ({
+      key: `disks.${name}`,
+      bytes: sizeBytes,
+      found: attached[index],
+    })),
+  ].flatMap(({ key, bytes, found }) => {
+    const size = Math.floor((found?.sizeBytes ?? 0) / 2 ** 30);
+    return bytes === undefined || size <= gibibytes(bytes)
+      ? []
+      : { key, from: `${size} GiB`, to: `${gibibytes(bytes)} GiB` };
+  });
+}
+
 function diskGrowthEdits(key: string, disk: VmDisk | undefined, bytes: bigint | undefined): readonly HardwareEdit[] {
   if (disk?.sizeBytes === undefined || bytes === undefined || disk.sizeBytes >= bytes) return [];
   const from = `${Number((disk.sizeBytes / 2 ** 30).toFixed(2))} GiB`;

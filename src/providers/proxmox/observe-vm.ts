@@ -8,7 +8,14 @@ import type { VirtualMachine } from '../../spec/virtual-machine.ts';
 import { emptyDriveOf, installDriveOf } from './cd-drive.ts';
 import { disksOf, type VmDisk } from './disks.ts';
 import { mayBeHostDown } from './errors.ts';
-import { hardwareEdits, unappliedDiskSettings, type HardwareDifference, type HardwareEdit } from './hardware.ts';
+import {
+  hardwareEdits,
+  largerDisks,
+  unappliedDiskSettings,
+  type HardwareDifference,
+  type HardwareEdit,
+  type LargerDisk,
+} from './hardware.ts';
 import { isOwnedBy, markedCluster, notesOf } from './marker.ts';
 import type { HostLoad, PendingOptions, ProxmoxSession, VmOptions } from './port.ts';
 import { isOn, macsOf, parseProperties } from './property-string.ts';
@@ -51,6 +58,8 @@ export interface FoundMachine {
   readonly differences: readonly HardwareDifference[];
   /** Descriptions of disk settings that differ from the file but apply only to new disks. Absent if there are none. */
   readonly unapplied?: readonly string[];
+  /** The disks that are larger than the file says. Absent if there are none. */
+  readonly largerDisks?: readonly LargerDisk[];
   /** The host's load; read only if the VM's memory differs from the file. */
   readonly load?: HostLoad;
 }
@@ -157,6 +166,7 @@ async function readAt(work: VmContext, host: string): Promise<VmReading | undefi
   const address = firstAddress(cluster, node)['ipconfig0'];
   const edits = hardwareEdits({ vm, hasGuestAgent, macs: node.identity.macs, address }, config, pending);
   const unapplied = unappliedDiskSettings(vm, config);
+  const larger = largerDisks(vm, config);
   const machine: FoundMachine = {
     kind: 'there',
     host,
@@ -172,6 +182,7 @@ async function readAt(work: VmContext, host: string): Promise<VmReading | undefi
     ...(systemSnapshots.length > 0 && { systemSnapshots }),
     ...(replicationJobs.length > 0 && { replicationJobs }),
     ...(unapplied.length > 0 && { unapplied }),
+    ...(larger.length > 0 && { largerDisks: larger }),
     ...optional('snapshot', config['parent']?.toString()),
     differences: edits.map(({ key, from, to, change }) => ({ key, from, to, change })),
   };

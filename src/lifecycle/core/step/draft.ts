@@ -139,6 +139,11 @@ function digestedValue({ facts }: NodeObservation, name: FactName): unknown {
       ...optional('wantedStored', summaries(wantedStored)),
     };
   }
+  const machine = name === 'virtualMachine' ? valueOf(facts.virtualMachine) : undefined;
+  if (machine?.kind === 'there') {
+    const { largerDisks: _, ...earlier } = machine;
+    return earlier;
+  }
   if (name !== 'disks') return valueOf<unknown>(facts[name] ?? unread('absent'));
   return valueOf(facts.disks)?.map((disk) => {
     const { partitions: _, heldBy: __, isoLabel: ___, operatingSystem: ____, ...earlier } = disk;
