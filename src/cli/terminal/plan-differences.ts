@@ -2,9 +2,10 @@
 import { imageDifferences } from '../../app/views/images.ts';
 import { settingText } from '../../app/views/plan-outcomes.ts';
 import { namesIn } from '../../app/views/plan-view-input.ts';
+import { withoutPrefix } from '../../app/views/progress.ts';
 import { groupBy } from '../../base/node-names.ts';
 import { INSTALL_ONLY } from '../../lifecycle/apply/index.ts';
-import { kindOf, pendingDifferences, type NodeDifference } from '../../lifecycle/core/index.ts';
+import { barringFindings, kindOf, pendingDifferences, type NodeDifference } from '../../lifecycle/core/index.ts';
 import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
 import { effectText } from '../../talos/change-effects.ts';
 import { renderOutcomes, type PlanScreen } from './plan-screen.ts';
@@ -15,13 +16,21 @@ export function renderPending(screen: PlanScreen): readonly string[] {
     const lines = differences.some(({ document }) => document === 'image')
       ? imageLines(screen, node, differences)
       : differences.map((difference) => differenceLine(screen, difference));
-    return [`: ${why}`, ...lines.map((line) => `  ${line}`)].join('\n');
+    return [
+      `: ${repeatsError(screen, node, why) ? 'see the error above' : why}`,
+      ...lines.map((line) => `  ${line}`),
+    ].join('\n');
   };
   const left = [...groupBy(pendingDifferences(screen.plan), textOf)].map(
     ([text, alike]) =>
       `${screen.colours.bold(`${alike[0].isNotInEffect ? 'Not in effect' : 'Not changed'} on ${namesOf(screen, alike)}`)}${text}`,
   );
   return [...left, ...renderHeld(screen)];
+}
+
+/** True if the reason is an error that is printed above the plan. */
+function repeatsError({ plan }: PlanScreen, node: string, why: string): boolean {
+  return barringFindings(plan).some((one) => one.node === node && why.startsWith(withoutPrefix(one.message, node)));
 }
 
 /** Paragraphs about differences that do not count as drift. */

@@ -190,7 +190,10 @@ function whyNotApplied(node: string, difference: ConfigDifference, blockers: Cha
       return 'only the Talos installer reads this setting, so it takes effect when the node is reinstalled';
     case 'reset':
       if (dropsSecureBoot(difference))
-        return 'the node was installed for Secure Boot: write `image: { secureboot: true }`, or turn Secure Boot off in its firmware and reinstall it';
+        return (
+          whyBlocked ??
+          'the node was installed for Secure Boot: write `image: { secureboot: true }`, or turn Secure Boot off in its firmware and reinstall it'
+        );
       return 'only a reinstall applies it: `ichor reset NODE system-disk`, then boot the machine into maintenance';
     case 'never':
       if (isHostname(difference) && difference.from !== undefined)
