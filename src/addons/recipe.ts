@@ -77,7 +77,8 @@ export interface RecipeProof {
   readonly what: string;
   /** The nodes to test. Default: every Ready node. */
   readonly nodes?: readonly string[];
-  of(nodes: readonly string[]): Proof;
+  /** Absent for the CNI, which the pod probe tests. */
+  of?(nodes: readonly string[]): Proof;
 }
 
 /** A Secret whose values are looked up when it is applied. */

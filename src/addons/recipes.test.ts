@@ -91,7 +91,7 @@ test('the volume test moves its pods between all nodes with Longhorn, and betwee
   );
   const tried = ['cp-1', 'cp-2', 'w-1'];
   const placesOf = recipesOf(await loadSound({ 'cluster.yaml': text })).map(({ proof }) =>
-    proof?.of(tried).rounds.flatMap((round) => {
+    proof?.of?.(tried).rounds.flatMap((round) => {
       const pods = round([]).filter(({ kind }) => kind === 'Pod');
       return pods.length === 0
         ? []

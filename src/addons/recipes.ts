@@ -8,11 +8,12 @@ import { installedFeatures } from '../spec/node-features.ts';
 import { atRunningVersion, featureRecipe } from './feature-recipe.ts';
 import type { GitChart } from './git/held-chart.ts';
 import { fluxRecipe } from './flux.ts';
-import { podNetworkProof } from '../kubernetes/addons/pod-network-proof.ts';
 import { podImages } from './pod-images.ts';
 import type { Recipe, RecipeProof } from './recipe.ts';
 import type { RunningAddon } from '../kubernetes/addons/observe.ts';
 import { chainRecipes } from './chain/recipes.ts';
+
+const NETWORK_PROOF: RecipeProof = { what: 'pods reach one another over TCP' };
 
 /** A feature without a pinned version keeps its version from `running`, so that upgrading Ichor upgrades no add-on. */
 export function recipesOf(cluster: Cluster, running: readonly RunningAddon[] = []): readonly Recipe[] {
@@ -32,7 +33,7 @@ export function recipesOf(cluster: Cluster, running: readonly RunningAddon[] = [
       ? [...platform.cni, ...platform.kept, ...platform.gitops]
       : chainRecipes(cluster, cluster.bootstrap, platform);
   const recipes = [
-    ...first.map((recipe) => (recipe.name === 'cni' ? { ...recipe, proof: networkProof(cluster) } : recipe)),
+    ...first.map((recipe) => (recipe.name === 'cni' ? { ...recipe, proof: NETWORK_PROOF } : recipe)),
     ...installedFeatures(cluster).map((feature) => ({
       ...featureRecipe(atRunningVersion(feature, running), podImages(cluster).test, cluster.file),
       written: feature.wants,
@@ -48,11 +49,6 @@ function keptSecrets({ keep, addonFiles = {} }: Cluster): readonly Recipe[] {
   return [
     { name: 'kept-secrets', product: 'kept-secrets', title: 'saved Secrets', source, objects: [], onlyMissing: true },
   ];
-}
-
-function networkProof(cluster: Cluster): RecipeProof {
-  const { test } = podImages(cluster);
-  return { what: 'pods reach one another over TCP', of: (nodes) => podNetworkProof(nodes, test) };
 }
 
 function withContents(recipe: Recipe, { addonFiles = {} }: Cluster): Recipe {

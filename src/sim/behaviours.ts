@@ -307,7 +307,7 @@ export const BEHAVIOURS: readonly Behaviour[] = [
   },
   {
     name: 'firewall',
-    what: 'The ingress firewall filters new TCP connections to the Talos API, the Kubernetes API and etcd. Open Talos API connections survive. etcd members lose contact immediately, whereas real ones keep their open connections.',
+    what: 'The ingress firewall filters new TCP connections to the Talos API, the Kubernetes API and etcd, and those of a probe to the kubelet. It passes all pod traffic. Open Talos API connections survive. etcd members lose contact immediately, whereas real ones keep their open connections.',
     mark: 'read in source',
     source: 'siderolabs/talos internal/app/machined/pkg/controllers/network/nftables_chain_config.go',
   },

@@ -2,7 +2,7 @@
 import { execFile, spawnSync } from 'node:child_process';
 import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
-import { CLIENT_SCRIPT, SERVER_SCRIPT } from '../../src/health/pod-probe/manifests.ts';
+import { CLIENT_SCRIPT, PORTS_SCRIPT, SERVER_SCRIPT } from '../../src/health/pod-probe/manifests.ts';
 import { noteSkip } from '../support/real.ts';
 
 const NAMESPACES = ['--net', '--mount', '--pid', '--kill-child'];
@@ -28,6 +28,9 @@ test.skipIf(!canRun).concurrent.each([
   ['lost large packets', { FILTER: 'ip saddr 127.0.0.2 meta length > 1000 drop' }, ['large:w-1']],
   ['silent Services', { FILTER: 'ip daddr 127.0.0.3-127.0.0.10 drop' }, ['api', 'dns', 'service']],
   ['a missing upstream resolver', { ZONE: 'home.test' }, ['upstream']],
+  ['only pods, if it gets no Service', { SERVICE: '', FILTER: 'ip daddr 127.0.0.2-127.0.0.10 drop' }, ['pod:w-1']],
+  ['no open port', { CLIENT_SCRIPT: PORTS_SCRIPT }, []],
+  ['a filtered port', { CLIENT_SCRIPT: PORTS_SCRIPT, FILTER: 'ip daddr 127.0.0.2 drop' }, ['10250']],
 ])('the client reports %s', async (_, fault, failed) => {
   const env = {
     PATH: process.env['PATH'],
@@ -35,6 +38,7 @@ test.skipIf(!canRun).concurrent.each([
     SERVER_SCRIPT,
     CLIENT_SCRIPT,
     PEERS: 'cp-1=http://127.0.0.1:8080 w-1=http://127.0.0.2:8080',
+    PORTS: 'pod,127.0.0.1,8080 10250,127.0.0.2,8080 six,::1,8080',
     SERVICE: 'http://127.0.0.3:8080',
     KUBERNETES_SERVICE_HOST: '127.0.0.4',
     KUBERNETES_SERVICE_PORT: '8080',

@@ -1,4 +1,5 @@
 /** Compares the pod probes before and after a run. Pure. */
+import { groupBy, nodeNames } from '../../base/node-names.ts';
 import type { ProbeResult } from '../object-evidence.ts';
 
 export interface ProbeFault {
@@ -53,4 +54,14 @@ function historyOf(test: string, node: string, before: readonly Tested[]): Probe
 function describe(test: string): string {
   const [kind = '', ...peer] = test.split(':');
   return [TESTS[kind] ?? kind, ...peer].join(' ');
+}
+
+const MAX_FAULTS = 3;
+
+export function faultsText(faults: readonly ProbeFault[]): string {
+  const texts = [...groupBy(faults, ({ what }) => what)].map(
+    ([what, alike]) => `pods on ${nodeNames(alike.map(({ node }) => node))} cannot ${what}`,
+  );
+  const more = texts.length > MAX_FAULTS ? ` (and ${texts.length - MAX_FAULTS} more)` : '';
+  return `${texts.slice(0, MAX_FAULTS).join('; ')}${more}`;
 }

@@ -1,4 +1,4 @@
-/** The objects of a probe. They meet the Pod Security level `restricted`, and Kubernetes deletes them if Ichor is killed. */
+/** The objects of a probe. They meet the Pod Security level `restricted`, apart from the host's network for `hostClientPod`, and Kubernetes deletes them if Ichor is killed. */
 import { isIPv6 } from 'node:net';
 import { expiringJob, testPod } from '../../kubernetes/addons/test-pod.ts';
 import type { Manifest } from '../../kubernetes/port.ts';
@@ -44,7 +44,8 @@ export function serverPod({ name, image }: ProbeSpec, nodeName: string, index: n
 
 export interface Targets {
   readonly peers: readonly { readonly node: string; readonly ip: string }[];
-  readonly serviceIp: string;
+  /** Without it, only the peers are called. */
+  readonly serviceIp: string | undefined;
 }
 
 export function clientPod(
@@ -55,13 +56,42 @@ export function clientPod(
 ): Manifest {
   const env = [
     { name: 'PEERS', value: peers.map(({ node, ip }) => `${node}=${urlOf(ip)}`).join(' ') },
-    { name: 'SERVICE', value: urlOf(serviceIp) },
+    { name: 'SERVICE', value: serviceIp === undefined ? '' : urlOf(serviceIp) },
   ];
   return testPod({
     name: `${name}-client-${index}`,
     image,
     script: CLIENT_SCRIPT,
     spec: { ...POD, nodeName },
+    container: { ...CONTAINER, env },
+  });
+}
+
+export interface Port {
+  /** What a failed test is called. */
+  readonly name: string;
+  readonly host: string;
+  readonly port: number;
+}
+
+/** The port of a server pod. */
+export function podPort(ip: string): Port {
+  return { name: 'pod', host: ip, port: PORT };
+}
+
+/** Connects from the node's own network, as its services do. */
+export function hostClientPod(
+  { name, image }: ProbeSpec,
+  nodeName: string,
+  index: number,
+  ports: readonly Port[],
+): Manifest {
+  const env = [{ name: 'PORTS', value: ports.map((one) => `${one.name},${one.host},${one.port}`).join(' ') }];
+  return testPod({
+    name: `${name}-client-${index}`,
+    image,
+    script: PORTS_SCRIPT,
+    spec: { ...POD, nodeName, hostNetwork: true },
     container: { ...CONTAINER, env },
   });
 }
@@ -87,25 +117,37 @@ const CONTAINER = {
 
 export const SERVER_SCRIPT: string = `echo ok > small && head -c 65536 /dev/zero > large && exec httpd -f -p ${PORT}`;
 
-/**
- * Runs all tests in parallel, each up to four times. The script prints the failed tests and exits with 1, so the kubelet copies them into the
- * pod's status. To test the upstream resolver it looks up a nonexistent name; any answer passes.
- */
-export const CLIENT_SCRIPT: string = `set -f
+/** A client runs all tests in parallel, each up to four times. */
+const SCRIPT_START = `set -f
 for tool in timeout wget nc nslookup; do command -v $tool > /dev/null || { echo "the image has no $tool"; exit 2; }; done
 try() {
   name=$1; shift
   for pause in 0 1 2 3; do sleep $pause; "$@" > /dev/null 2>&1 < /dev/null && return; done
   echo "failed $name" >> failures; return 1
-}
+}`;
+
+/** It prints the failed tests and exits with 1, so the kubelet copies them into the pod's status. */
+const SCRIPT_END = `wait
+[ ! -e failures ] || { cat failures; exit 1; }`;
+
+/** To test the upstream resolver it looks up a nonexistent name; any answer passes. */
+export const CLIENT_SCRIPT: string = `${SCRIPT_START}
 get() { timeout 4 wget -q -Y off -O /dev/null "$1"; }
 resolves() { timeout 6 nslookup "$1" | grep -q "$2"; }
 zone=\`grep -o ' svc\\.[^ ]*' /etc/resolv.conf | head -n 1 | tr -d ' '\`
 for peer in $PEERS; do
   { try "pod:\${peer%%=*}" get "\${peer#*=}/small" && try "large:\${peer%%=*}" get "\${peer#*=}/large"; } &
 done
-try service get "$SERVICE/small" &
-try api timeout 6 nc -w 3 "$KUBERNETES_SERVICE_HOST" "$KUBERNETES_SERVICE_PORT" &
-{ try dns resolves "kubernetes.default.\${zone%.}." '^Name:' && try upstream resolves "$HOSTNAME.invalid." 'NXDOMAIN\\|^Name:'; } &
-wait
-[ ! -e failures ] || { cat failures; exit 1; }`;
+if [ -n "$SERVICE" ]; then
+  try service get "$SERVICE/small" &
+  try api timeout 6 nc -w 3 "$KUBERNETES_SERVICE_HOST" "$KUBERNETES_SERVICE_PORT" &
+  { try dns resolves "kubernetes.default.\${zone%.}." '^Name:' && try upstream resolves "$HOSTNAME.invalid." 'NXDOMAIN\\|^Name:'; } &
+fi
+${SCRIPT_END}`;
+
+export const PORTS_SCRIPT: string = `${SCRIPT_START}
+for one in $PORTS; do
+  address=\${one#*,}
+  try "\${one%%,*}" timeout 6 nc -w 3 "\${address%,*}" "\${address#*,}" &
+done
+${SCRIPT_END}`;

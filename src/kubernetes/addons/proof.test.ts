@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { LiveObject, ObjectServer } from '../port.ts';
-import { podNetworkProof } from './pod-network-proof.ts';
-import { runProof, type ProofOutcome } from './proof.ts';
+import { runProof, type Proof, type ProofOutcome } from './proof.ts';
+import { testPod } from './test-pod.ts';
 
 const { signal } = new AbortController();
 const NODES = ['cp-1', 'w-1'];
@@ -35,36 +35,37 @@ function clusterWith(
   };
 }
 
-const SERVING = { phase: 'Running', podIP: '10.244.0.7', conditions: [{ type: 'Ready', status: 'True' }] };
-const isClient = ({ metadata }: LiveObject): boolean => metadata.name.includes('-from-');
+/** A writer and then a reader on each node. */
+const proofOn = (nodes: readonly string[]): Proof => ({
+  name: 'volumes',
+  rounds: ['write', 'read'].map(
+    (script) => () =>
+      nodes.map((node, index) => testPod({ name: `${script}-${index}`, image: 'busybox', script, node })),
+  ),
+});
+const SUCCEEDED = { phase: 'Succeeded' };
 
 async function proved(server: ObjectServer, nodes: readonly string[] = NODES): Promise<ProofOutcome> {
   for (let looks = 0; looks < 5; looks += 1) {
-    const outcome = await runProof(server, podNetworkProof(nodes, 'busybox'), signal);
+    const outcome = await runProof(server, proofOn(nodes), signal);
     if (outcome.kind !== 'waiting' || !outcome.waitingFor.includes('to be gone')) return outcome;
   }
   throw new Error('it waits for ever');
 }
 
-// @proves F3-14
-test('every node calls every other node, and the test pods are removed', async () => {
-  const targets: unknown[] = [];
-  const server = clusterWith((pod) => {
-    if (!isClient(pod)) return SERVING;
-    targets.push(pod['spec']);
-    return { phase: 'Succeeded' };
-  });
+test('the rounds run in order, and the test pods are removed', async () => {
+  const started = new Set<string>();
+  const server = clusterWith(({ metadata }) => started.add(metadata.name) && SUCCEEDED);
 
   expect(await proved(server)).toEqual({ kind: 'proved' });
-  expect(JSON.stringify(targets)).toContain('"value":"w-1=http://10.244.0.7:8080/"');
-  expect(JSON.stringify(targets)).toContain('"value":"cp-1=http://10.244.0.7:8080/"');
+  expect([...started]).toEqual(['write-0', 'write-1', 'read-0', 'read-1']);
   expect([...server.pods]).toEqual([]);
 });
 
 test("a failed pod's output is reported as the reason, and the test pods are removed", async () => {
-  const message = 'pods on w-1 do not answer on TCP\n';
+  const message = 'the file is gone\n';
   const failed = { phase: 'Failed', containerStatuses: [{ state: { terminated: { message } } }] };
-  const server = clusterWith((pod) => (isClient(pod) ? failed : SERVING));
+  const server = clusterWith(({ metadata }) => (metadata.name === 'read-1' ? failed : SUCCEEDED));
 
   expect(await proved(server)).toEqual({ kind: 'failed', why: message.trim() });
   expect([...server.pods]).toEqual([]);
@@ -74,26 +75,12 @@ test('the test waits for a pending pod and reports why, and recreates its pods i
   const waiting = { reason: 'ImagePullBackOff', message: 'no such image' };
   const stuck = { phase: 'Pending', containerStatuses: [{ state: { waiting } }] };
   let isStuck = true;
-  const server = clusterWith((pod) => (isStuck ? stuck : isClient(pod) ? { phase: 'Succeeded' } : SERVING));
+  const server = clusterWith(() => (isStuck ? stuck : SUCCEEDED));
 
   expect(await proved(server, ['w-1', 'w-2'])).toEqual({
     kind: 'waiting',
-    waitingFor: 'Pod ichor-test-network-0 (no such image)',
+    waitingFor: 'Pod write-0 (no such image)',
   });
   isStuck = false;
   expect(await proved(server)).toEqual({ kind: 'proved' });
-});
-
-test.each([1, 21])('with %i nodes each client calls exactly one server', async (length) => {
-  const asked: number[] = [];
-  const server = clusterWith((pod) => {
-    if (isClient(pod)) asked.push(JSON.stringify(pod['spec']).split('http://').length - 1);
-    return isClient(pod) ? { phase: 'Succeeded' } : SERVING;
-  });
-
-  await proved(
-    server,
-    Array.from({ length }, (_, index) => `w-${index}`),
-  );
-  expect(new Set(asked)).toEqual(new Set([1]));
 });

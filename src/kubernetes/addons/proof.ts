@@ -15,7 +15,7 @@ export interface Proof {
   readonly name: string;
   /** The namespace of the test's objects. Default: kube-system. */
   readonly namespace?: string;
-  /** Each round starts once the previous round's pods are serving or have succeeded, and receives the objects created so far. */
+  /** Each round starts once the previous round's pods have succeeded, and receives the objects created so far. */
   readonly rounds: readonly Round[];
   /** Called after the last round, while the pods still exist. */
   readonly beforeRemoval?: () => Promise<void>;
@@ -141,8 +141,6 @@ function testObjectState(object: LiveObject): TestObjectState {
       why: terminationMessage ?? text(status, 'message') ?? `${name} has failed without a message`,
     };
   }
-  const isReady = objects(status['conditions']).some(({ type, status: is }) => type === 'Ready' && is === 'True');
-  if (isReady && text(map(object, 'spec'), 'restartPolicy') === 'Always') return { kind: 'done' };
   const waiting = containers.map((state) => map(state, 'waiting')).find((state) => text(state, 'reason') !== undefined);
   const unscheduled = objects(status['conditions']).find(
     ({ type, status: is }) => type === 'PodScheduled' && is === 'False',

@@ -6,8 +6,6 @@ export interface TestPod {
   readonly image: string;
   /** Runs with `sh -c`. If the script fails, its output is shown to the user as the reason. */
   readonly script: string;
-  /** Makes the pod a server: it runs until removed, and is ready once this port answers. */
-  readonly servesPort?: number;
   /** The target node. Set by a node selector rather than `nodeName`, since the scheduler assigns devices and volumes. */
   readonly node?: string;
   /** Overrides for the pod spec. */
@@ -16,14 +14,13 @@ export interface TestPod {
   readonly container?: Readonly<Record<string, unknown>>;
 }
 
-export function testPod({ name, image, script, servesPort, node, spec, container }: TestPod): Manifest {
-  const probe = { tcpSocket: { port: servesPort }, periodSeconds: 1 };
+export function testPod({ name, image, script, node, spec, container }: TestPod): Manifest {
   return {
     apiVersion: 'v1',
     kind: 'Pod',
     metadata: { name, namespace: 'kube-system' },
     spec: {
-      restartPolicy: servesPort === undefined ? 'Never' : 'Always',
+      restartPolicy: 'Never',
       activeDeadlineSeconds: 600,
       terminationGracePeriodSeconds: 1,
       automountServiceAccountToken: false,
@@ -36,7 +33,6 @@ export function testPod({ name, image, script, servesPort, node, spec, container
           image,
           command: ['sh', '-c', script],
           terminationMessagePolicy: 'FallbackToLogsOnError',
-          ...(servesPort === undefined ? {} : { readinessProbe: probe }),
           ...container,
         },
       ],

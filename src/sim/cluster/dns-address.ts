@@ -2,6 +2,8 @@
 import { addressAt, isInside, parseCidr } from '../../spec/ip.ts';
 import { listAt, textAt, type Tree } from '../machine/tree.ts';
 import type { World } from '../machine/turn.ts';
+import { storedObjects } from './manifests.ts';
+import type { ClusterSnapshot } from './objects.ts';
 
 export interface PodDns {
   readonly address: string;
@@ -21,6 +23,13 @@ export function podDnsOf({ machines }: World): PodDns {
     isOfService: serviceCidrs.some((cidr) => isInside(address, cidr)),
     isOfTalos: address === standard && all.some(({ hasCoreDns }) => hasCoreDns),
   };
+}
+
+/** False if the pods ask at an address of the Service range that no Service has. */
+export function isDnsAddressServed(snapshot: ClusterSnapshot): boolean {
+  const { address, isOfService, isOfTalos } = podDnsOf(snapshot.world);
+  const services = storedObjects(snapshot, 'Service');
+  return isOfTalos || !isOfService || services.some((one) => textAt(one, 'spec', 'clusterIP') === address);
 }
 
 function writtenServers(document: Tree): readonly unknown[] {

@@ -1,5 +1,4 @@
 /** What Talos' flannel leaves on a node. Its links, and the pods on them, stay until the node reboots, even if its DaemonSet is deleted. */
-import { textAt, type Tree } from '../machine/tree.ts';
 import { clusterOf, runOf, updateRun, type Turn } from '../machine/turn.ts';
 import type { Run } from '../machine/state.ts';
 import { isCniAgent } from './cni-agent.ts';
@@ -28,14 +27,11 @@ export function flannelFiles({ flannel }: Run): readonly string[] {
   return ['/run/flannel/subnet.env', ...(flannel === 'pods' ? ['/sys/class/net/cni0/brif/veth0'] : [])];
 }
 
-/** The status of a pod that tests the pod network while another CNI has replaced flannel, and some nodes still have pods on flannel. */
-export function splitNetworkStatus({ cluster: { kubernetes }, world }: ClusterSnapshot, pod: Tree): Tree {
-  if (textAt(pod, 'metadata', 'name')?.startsWith('ichor-test-network-from-') !== true) return {};
-  if (kubernetes.written[DAEMON_SET] !== undefined || !hasOtherAgent(kubernetes)) return {};
+/** The Nodes whose pods are still on flannel, although another CNI has replaced it. Other pods do not reach them. */
+export function nodesLeftOnFlannel({ cluster: { kubernetes }, world }: ClusterSnapshot): readonly string[] {
+  if (kubernetes.written[DAEMON_SET] !== undefined || !hasOtherAgent(kubernetes)) return [];
   const old = Object.values(kubernetes.nodes).filter(({ machine }) => world.machines[machine]?.run?.flannel === 'pods');
-  if (old.length === 0) return {};
-  const message = `pods on ${old.map(({ name }) => name).join(' ')} do not answer on TCP`;
-  return { phase: 'Failed', containerStatuses: [{ state: { terminated: { exitCode: 1, message } } }] };
+  return old.map(({ name }) => name);
 }
 
 function hasOtherAgent({ written }: KubernetesCluster): boolean {

@@ -3,7 +3,7 @@
  * from Git.
  */
 import { numberAt, textAt, treeAt, listAt } from '../machine/tree.ts';
-import { podDnsOf } from './dns-address.ts';
+import { isDnsAddressServed } from './dns-address.ts';
 import { storedObjects } from './manifests.ts';
 import type { ClusterSnapshot, KubernetesObject } from './objects.ts';
 import { remoteManifests } from './remote-manifests.ts';
@@ -104,12 +104,7 @@ function hasDns(snapshot: ClusterSnapshot): boolean {
   const hasServer = workloads.some((one) =>
     /core-?dns|kube-dns/.test(`${one.metadata.name} ${one.metadata.labels?.['k8s-app']} ${imageOf(one)}`),
   );
-  const { address, isOfService, isOfTalos } = podDnsOf(snapshot.world);
-  const isAtAddress =
-    isOfTalos ||
-    !isOfService ||
-    storedObjects(snapshot, 'Service').some((one) => textAt(one, 'spec', 'clusterIP') === address);
-  return (hasServer && isAtAddress) || remoteManifests(snapshot.world).some(mayHaveUnknownWorkloads);
+  return (hasServer && isDnsAddressServed(snapshot)) || remoteManifests(snapshot.world).some(mayHaveUnknownWorkloads);
 }
 
 function imageOf(workload: KubernetesObject): string {

@@ -23,7 +23,7 @@ export const KUBERNETES_BEHAVIOURS: readonly Behaviour[] = [
   },
   {
     name: 'services-and-admission',
-    what: "A Service's endpoints are its running pods, and an APIService is available if its Service exists. No webhook is called, every access review is allowed, and no Job expires. The doctor's probe fails only without kube-proxy or CoreDNS.",
+    what: "A Service's endpoints are its running pods, and an APIService is available if its Service exists. No webhook is called, every access review is allowed, and no Job expires. The pod probe fails only without kube-proxy, without CoreDNS at the kubelet's `clusterDNS`, or for pods that are left on flannel.",
     mark: 'assumed',
     source: "a simplification; the doctor's rules for these are tested against kube-apiserver",
   },

@@ -1,20 +1,51 @@
-/**
- * The result of a client pod of `ichor doctor --probe`. Packets are not simulated, so a probe fails only if the proxy or DNS server is
- * missing.
- */
-import { textAt, type Tree } from '../machine/tree.ts';
+/** The result of a probe's client pod. Packets are not simulated, so a test fails only for the causes that are written here. */
+import { acceptsConnections } from '../machine/firewall.ts';
+import { listAt, textAt, type Tree } from '../machine/tree.ts';
+import { isDnsAddressServed } from './dns-address.ts';
+import { nodesLeftOnFlannel } from './flannel.ts';
 import { storedObjects } from './manifests.ts';
 import type { ClusterSnapshot, KubernetesObject } from './objects.ts';
 
 /** Returns an empty status if the pod is not a probe or the probe passes. */
-export function probeStatus(snapshot: ClusterSnapshot, { metadata }: KubernetesObject): Tree {
-  if (metadata.labels?.['ichor.dev/probe'] === undefined) return {};
-  const hasProxy = storedObjects(snapshot, 'DaemonSet').some((set) => /^(kube-proxy|cilium)$/.test(set.metadata.name));
-  const hasDns = storedObjects(snapshot, 'Pod').some(
-    (pod) => textAt(pod, 'metadata', 'labels', 'k8s-app') === 'kube-dns',
-  );
-  const message = `${hasProxy ? '' : 'failed service\n'}${hasDns ? '' : 'failed dns\n'}`;
+export function probeStatus(snapshot: ClusterSnapshot, pod: KubernetesObject): Tree {
+  if (pod.metadata.labels?.['ichor.dev/probe'] === undefined) return {};
+  const failed = [...failedPeers(snapshot, pod), ...failedServices(snapshot, pod), ...failedPorts(snapshot, pod)];
+  const message = failed.map((test) => `failed ${test}\n`).join('');
   return message === ''
     ? {}
     : { phase: 'Failed', containerStatuses: [{ state: { terminated: { exitCode: 1, message } } }] };
+}
+
+/** The words of one of the pod's environment variables. */
+function wordsOf(pod: KubernetesObject, name: string): readonly string[] {
+  const variable = listAt(listAt(pod, 'spec', 'containers')[0], 'env').find((one) => textAt(one, 'name') === name);
+  return textAt(variable, 'value')?.match(/\S+/g) ?? [];
+}
+
+function failedPeers(snapshot: ClusterSnapshot, pod: KubernetesObject): readonly string[] {
+  const old = nodesLeftOnFlannel(snapshot);
+  const peers = wordsOf(pod, 'PEERS').map((peer) => peer.split('=')[0] ?? '');
+  return peers.filter((peer) => old.includes(peer)).map((peer) => `pod:${peer}`);
+}
+
+function failedServices(snapshot: ClusterSnapshot, pod: KubernetesObject): readonly string[] {
+  if (wordsOf(pod, 'SERVICE').length === 0) return [];
+  const hasProxy = storedObjects(snapshot, 'DaemonSet').some((set) => /^(kube-proxy|cilium)$/.test(set.metadata.name));
+  const hasServer = storedObjects(snapshot, 'Pod').some(
+    (one) => textAt(one, 'metadata', 'labels', 'k8s-app') === 'kube-dns',
+  );
+  return [...(hasProxy ? [] : ['service']), ...(hasServer && isDnsAddressServed(snapshot) ? [] : ['dns'])];
+}
+
+/** A node sends from its Node's first address. */
+function failedPorts({ cluster, world }: ClusterSnapshot, pod: KubernetesObject): readonly string[] {
+  const nodes = Object.values(cluster.kubernetes.nodes);
+  const [source = ''] = nodes.find(({ name }) => name === textAt(pod, 'spec', 'nodeName'))?.addresses ?? [];
+  return wordsOf(pod, 'PORTS').flatMap((word) => {
+    const [name = '', host = '', port] = word.split(',');
+    if (name === 'pod') return [];
+    const target = world.machines[nodes.find(({ addresses }) => addresses.includes(host))?.machine ?? ''];
+    const firewall = target?.run?.config?.facts.network.firewall;
+    return acceptsConnections(firewall, Number(port), [`${source}/${source.includes(':') ? 128 : 32}`]) ? [] : name;
+  });
 }

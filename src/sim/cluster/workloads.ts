@@ -3,7 +3,6 @@
  * Reconciliation runs whenever a client requests pods. No container code is run.
  */
 import { isCniAgent } from './cni-agent.ts';
-import { splitNetworkStatus } from './flannel.ts';
 import { flagAt, listAt, numberAt, textAt, textMapAt, treeAt, type Tree } from '../machine/tree.ts';
 import { clusterOf, updateCluster } from '../machine/turn.ts';
 import { seededHex, seededUuid } from '../seeded.ts';
@@ -211,9 +210,7 @@ function withStatus(snapshot: ClusterSnapshot, pod: KubernetesObject): Kubernete
     isReady: isRunning,
   });
   const over =
-    isRunning && hasCompleted(pod, snapshot.now)
-      ? { ...COMPLETED_STATUS, ...splitNetworkStatus(snapshot, pod), ...probeStatus(snapshot, pod) }
-      : {};
+    isRunning && hasCompleted(pod, snapshot.now) ? { ...COMPLETED_STATUS, ...probeStatus(snapshot, pod) } : {};
   return { ...pod, status: { ...treeAt(basePod, 'status'), ...over, ...treeAt(pod, 'status') } };
 }
 

@@ -12,6 +12,7 @@ import { ESTIMATES_MS } from '../../core/step/estimates.ts';
 import { defineStep, done, due, GO, pending, wait, type Admission, type Judgement } from '../../core/step/step-kind.ts';
 import type { ClusterStep, Texts } from '../../core/step/step.ts';
 import { wantedRecipes } from '../addon-state.ts';
+import { testPodNetwork } from '../pod-network.ts';
 
 type TryStep = ClusterStep<{ addon: string; title: string; what: string; nodes: Texts }>;
 
@@ -66,7 +67,8 @@ async function run(step: TryStep, context: StepContext): Promise<ActionOutcome> 
   const session = context.kubernetes?.();
   if (session === undefined || proof === undefined) return { kind: 'retry', why: 'the Kubernetes API to answer' };
   const nodes = readyTestNodes(step, observation);
-  const outcome = await runProof(session.objects, proof.of(nodes), signal);
+  const own = proof.of?.(nodes);
+  const outcome = await (own ? runProof(session.objects, own, signal) : testPodNetwork(context, nodes));
   if (outcome.kind === 'waiting') return { kind: 'retry', why: outcome.waitingFor };
   if (outcome.kind === 'failed')
     throw new IchorError('failed', `${step.args.title} is running, but failed its test: ${outcome.why}`, {

@@ -1,13 +1,12 @@
 /** Runs the pod probe before and after a change. Only what worked before and fails afterwards fails the run. */
-import { podImages } from '../../../addons/index.ts';
-import { IchorError, messageOf } from '../../../base/errors.ts';
-import { groupBy, nodeNames } from '../../../base/node-names.ts';
+import { IchorError } from '../../../base/errors.ts';
+import { nodeNames } from '../../../base/node-names.ts';
 import { monotonic, sleep } from '../../../base/system.ts';
 import type { ProbeResult } from '../../../health/object-evidence.ts';
-import { probeFaults, type ProbeFault } from '../../../health/pod-probe/comparison.ts';
+import { faultsText, probeFaults, type ProbeFault } from '../../../health/pod-probe/comparison.ts';
 import { runProbe } from '../../../health/pod-probe/probe.ts';
-import { valueOf } from '../../../observe/facts/observation.ts';
 import { NO_OUTCOME } from '../step/outcome.ts';
+import { probeSetting, readyNodes } from '../step/probe-setting.ts';
 import type { ActionOutcome, ProbeMemory, StepContext } from '../step/step-context.ts';
 import { defineStep, done, due } from '../step/step-kind.ts';
 import type { ClusterStep } from '../step/step.ts';
@@ -18,7 +17,6 @@ const SUBJECT = 'pod traffic, Services and DNS';
 /** How long proxies, CNI agents and CoreDNS may take to recover from the change. */
 const PATIENCE_MS = 3 * 60_000;
 const PAUSE_MS = 15_000;
-const MAX_FAULTS = 3;
 
 export const probePods = defineStep<ProbeStep>({
   kind: 'probe-pods',
@@ -58,7 +56,7 @@ async function probeAfter(context: StepContext, memory: ProbeMemory, mustPass = 
   const evidence = summaryOf(results, faults);
   const wasTested = new Set(testedNodes(baseline));
   const mayImprove =
-    results.length === 0 ||
+    (results.length === 0 && memory.baseline?.length !== 0) ||
     faults.some(({ history }) => mustPass || history !== 'old') ||
     results.some(({ kind, node }) => kind !== 'tested' && wasTested.has(node));
   if (mayImprove && !isLastTry) {
@@ -80,18 +78,8 @@ async function probeAfter(context: StepContext, memory: ProbeMemory, mustPass = 
 
 /** Tests from every Ready node. Empty if there is none, or the API does not answer. */
 async function probe(context: StepContext): Promise<readonly ProbeResult[]> {
-  const { cluster, observation, clock, signal, report } = context;
-  const server = context.kubernetes?.()?.objects;
-  const nodes = observation.nodes.flatMap(({ reached, facts }) => {
-    const node = valueOf(facts.kubernetesNode);
-    // The Node of a dead machine stays Ready for a while, and a restore brings back old states.
-    return reached.kind === 'secure' && node?.ready === true ? node.name : [];
-  });
-  if (server === undefined || nodes.length === 0) return [];
-  const name = `ichor-probe-${Math.round(clock.now()).toString(36)}`;
-  const onLeftover = (reason: unknown): void =>
-    report(`the test pods could not be removed (${messageOf(reason)}); they expire in five minutes`);
-  return runProbe({ name, image: podImages(cluster).test, server, nodes, clock, signal, onLeftover });
+  const [setting, nodes] = [probeSetting(context), readyNodes(context.observation).map(({ name }) => name)];
+  return setting === undefined || nodes.length === 0 ? [] : runProbe({ ...setting, nodes });
 }
 
 function testedNodes(results: readonly ProbeResult[]): readonly string[] {
@@ -108,14 +96,6 @@ function summaryOf(results: readonly ProbeResult[], faults: readonly ProbeFault[
   if (others[0] !== undefined)
     parts.push(`${SUBJECT} were not checked on ${nodeNames(others.map(({ node }) => node))}: ${others[0].why}`);
   return parts.join('; ');
-}
-
-function faultsText(faults: readonly ProbeFault[]): string {
-  const texts = [...groupBy(faults, ({ what }) => what)].map(
-    ([what, alike]) => `pods on ${nodeNames(alike.map(({ node }) => node))} cannot ${what}`,
-  );
-  const more = texts.length > MAX_FAULTS ? ` (and ${texts.length - MAX_FAULTS} more)` : '';
-  return `${texts.slice(0, MAX_FAULTS).join('; ')}${more}`;
 }
 
 function adviceOn([fault]: readonly ProbeFault[]): string {

@@ -1,0 +1,27 @@
+/** What a step needs to start the pods of a probe. */
+import { podImages } from '../../../addons/index.ts';
+import { messageOf } from '../../../base/errors.ts';
+import type { ProbeSetting } from '../../../health/pod-probe/pods.ts';
+import { valueOf, type KubernetesNodeObservation, type Observation } from '../../../observe/facts/observation.ts';
+import type { StepContext } from './step-context.ts';
+
+/** Undefined while no API server answers. */
+export function probeSetting(context: StepContext): ProbeSetting | undefined {
+  const { cluster, clock, signal, report } = context;
+  const server = context.kubernetes?.()?.objects;
+  const name = `ichor-probe-${Math.round(clock.now()).toString(36)}`;
+  const onLeftover = (reason: unknown): void =>
+    report(`the test pods could not be removed (${messageOf(reason)}); they expire in five minutes`);
+  return server && { name, image: podImages(cluster).test, server, clock, signal, onLeftover };
+}
+
+/** The Nodes that can run a pod. `machine` is the name in the cluster file. */
+export function readyNodes({
+  nodes,
+}: Observation): readonly (KubernetesNodeObservation & { readonly machine: string })[] {
+  return nodes.flatMap(({ node: machine, reached, facts }) => {
+    const node = valueOf(facts.kubernetesNode);
+    // The Node of a dead machine stays Ready for a while, and a restore brings back old states.
+    return reached.kind === 'secure' && node?.ready === true ? { ...node, machine } : [];
+  });
+}
