@@ -67,6 +67,13 @@ export const RECORDS = {
     holds: "a marker that the objects of Talos' manifests are still to be updated",
     removed: BY_THE_RUN,
   },
+  probeBaseline: {
+    name: 'ichor-probe-baseline',
+    on: 'ConfigMap',
+    version: 1,
+    holds: 'what the pod probe found before a change, so that any computer can finish the run; it counts for a day',
+    removed: 'when a closing probe has passed',
+  },
   lease: { name: 'ichor', on: 'Lease', version: 1, holds: 'the run that is changing the cluster', removed: BY_THE_RUN },
   writeTest: {
     name: 'ichor-write-test',

@@ -56,7 +56,7 @@ export const LOCAL_FILES: Readonly<Record<string, readonly [holds: string, ifDel
   ],
   'STATE/CLUSTER/pod-probe.json': [
     'What the pod probe found before a change whose closing test has not passed.',
-    'Safe. The next run then compares with its own start.',
+    'Safe. The cluster has a copy.',
   ],
   'STATE/CLUSTER/sent-settings.json': [
     'Keyed digests of the settings that this computer has sent.',

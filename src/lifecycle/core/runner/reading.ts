@@ -57,6 +57,7 @@ export async function readOperation<Facts>(
   emit({ kind: 'observed', nodes: toPublished(observation).nodes, complete: true });
   bundleGuard.admit(observation);
   preflight(deps, operation, input);
+  await deps.tools.probes?.recall?.();
   // An operation without `read` has no facts.
   const facts = (await operation.read?.(deps, input, signal)) as Facts;
   const reviewed = bundleGuard.review(operation.plan(input, facts), observation);

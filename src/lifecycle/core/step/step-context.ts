@@ -87,13 +87,17 @@ export interface StepTools {
 export interface ProbeMemory {
   baseline?: readonly ProbeResult[];
   /** The baseline of an earlier run whose closing probe has not passed. */
-  readonly inherited?: readonly ProbeResult[];
+  inherited?: readonly ProbeResult[] | undefined;
+  /** Looks for that baseline, once. Call it after the first observation, which finds the API server. */
+  readonly recall?: () => Promise<void>;
   /** Stores the baseline for later runs. An empty list ends that. */
   readonly keep?: (baseline: readonly ProbeResult[]) => Promise<void>;
   /** No closing probe has followed the baseline yet, as when a round was cut short. */
   isDue?: boolean;
   /** When the closing probe was first tried, in monotonic time. */
   since?: number | undefined;
+  /** What its peers reached of each node before it tried a new firewall. */
+  beforeFirewall?: Readonly<Record<string, readonly ProbeResult[]>>;
 }
 
 export interface SavedFile {
