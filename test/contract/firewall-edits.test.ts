@@ -66,3 +66,31 @@ test('a rule that was added by hand keeps its port open, until the run prunes it
     '10250',
   ]);
 });
+
+/** The file does not tell the address of cp-1, so only the trial can show that a rule leaves it out. */
+const withDhcp = (patches: readonly string[]): string => file(patches).replace('address: 10.0.4.11', 'address: dhcp');
+const CONSENT = { confirmed: ['interrupt:cp-1'] };
+const WRONG_SOURCE = KUBELET.replace('10.0.4.0/24', '10.0.5.0/24');
+const dhcp = once(() => broughtUp(withDhcp([])));
+const closedBefore = once(() => broughtUp(withDhcp([WRONG_SOURCE])));
+
+test('a firewall that cuts the control plane off from a kubelet is taken back at once', async () => {
+  const world = await edited(withDhcp([WRONG_SOURCE]), CONSENT, dhcp);
+
+  expect(await world.apply()).toMatchObject({
+    exit: 3,
+    message: 'the new firewall of w-1 was not kept: cp-1 cannot reach its kubelet (TCP port 10250)',
+  });
+  expect(await activeText(world, 'w-1')).not.toContain('NetworkRuleConfig');
+});
+
+test.each([
+  ['a sound firewall', file([...WITHOUT_KUBELET, KUBELET]), undefined],
+  ['a closed port that the file accepts', file(WITHOUT_KUBELET) + ACCEPT, undefined],
+  ['a rule beside a port that was closed before', withDhcp([WRONG_SOURCE, open('web', '443')]), closedBefore],
+])('%s is kept', async (_, text, start) => {
+  const world = await edited(text, CONSENT, start);
+
+  expect(await world.apply()).toMatchObject({ exit: 0 });
+  expect(await activeText(world, 'w-1')).toContain('NetworkRuleConfig');
+});

@@ -17,21 +17,27 @@ import {
   type ActiveAndStoredConfigs,
 } from '../../talos-api/resources/machine-config.ts';
 import { openNode, specOf, type OpenNode } from '../core/step/change-node.ts';
+import { testFirewall } from './firewall-test.ts';
 import { missingAddressesAndRoutes } from './network-in-effect.ts';
 import { TRY_MS, tryConfig } from '../core/step/send-config.ts';
 import { withGatewaysPreferred } from './shadowed-gateway.ts';
 import type { ActionOutcome, StepContext } from '../core/step/step-context.ts';
 import { isFirewallDocument } from '../../talos/effective/firewall.ts';
 
-/**
- * Keeps the try-mode config if the node works with it. `nodeName` is the Kubernetes Node name; without it, the kubelet check is skipped. With
- * `nextBoot`, the tried config stays only until the node boots with that one.
- */
+interface Keeping {
+  /** The Kubernetes Node name. Without it, nothing that needs Kubernetes is tested. */
+  readonly nodeName: string | undefined;
+  /** The tried config stays only until the node boots with this one. */
+  readonly nextBoot?: string;
+  /** The node keeps its addresses, so the other nodes can test a new firewall there. */
+  readonly staysInPlace?: boolean;
+}
+
+/** Keeps the try-mode config if the node works with it. */
 export async function keepTriedConfig(
   name: string,
   context: StepContext,
-  nodeName: string | undefined,
-  nextBoot?: string,
+  { nodeName, nextBoot, staysInPlace = false }: Keeping,
 ): Promise<ActionOutcome> {
   const trial = await openTrial(name, context);
   if (trial === undefined) return { kind: 'retry', why: `${name} to accept a new connection` };
@@ -39,7 +45,7 @@ export async function keepTriedConfig(
   if (configs === undefined || !isInTryMode(configs))
     return { kind: 'retry', why: `${name} to show which config it runs` };
   const mode = nextBoot === undefined ? 'no-reboot' : 'staged';
-  const goal: Goal = { config: nextBoot ?? configs.active.text, mode, nodeName };
+  const goal: Goal = { config: nextBoot ?? configs.active.text, mode, nodeName, staysInPlace };
   const preferred = await withGatewaysPreferred(node, configs);
   if (preferred === undefined) return keepIfWorking(node, configs, goal, context);
   context.report(
@@ -56,6 +62,7 @@ interface Goal {
   readonly config: string;
   readonly mode: 'no-reboot' | 'staged';
   readonly nodeName: string | undefined;
+  readonly staysInPlace: boolean;
 }
 
 /** Opens a new connection, because a firewall change does not affect established ones. */
@@ -102,7 +109,7 @@ function ignoreConnectionLoss(reason: unknown): undefined {
 async function keepIfWorking(
   node: OpenNode,
   configs: ActiveAndStoredConfigs,
-  { config, mode, nodeName }: Goal,
+  { config, mode, nodeName, staysInPlace }: Goal,
   context: StepContext,
 ): Promise<ActionOutcome> {
   const { name, session, options } = node;
@@ -124,6 +131,8 @@ async function keepIfWorking(
     return { kind: 'retry', why: `the firewall of ${name} to allow a new connection to port ${KUBERNETES_API_PORT}` };
   if (nodeName !== undefined && !(await hasKubeletRenewedLease(nodeName, configs.active.updatedMs, context)))
     return { kind: 'retry', why: `the kubelet of ${name} to reach the Kubernetes API` };
+  const unproven = staysInPlace && nodeName !== undefined && (await whyFirewallUnproven(node, configs, context));
+  if (typeof unproven === 'string') return { kind: 'retry', why: unproven };
   // The node may have reverted during the tests. If so, do not reapply the config.
   if ((await readActiveAndStoredConfigs(session, options))?.active.version !== configs.active.version)
     return { kind: 'retry', why: `${name} to show which config it runs` };
@@ -144,17 +153,31 @@ async function lostReservation(
   return addresses.some((cidr) => cidr.startsWith(`${address.ip}/`)) ? undefined : address.ip;
 }
 
-/** True if a firewall change blocks new connections to the API server. Kubelets and this run would not notice, since theirs stay open. */
-async function closesApiServer(
-  name: string,
-  { active, persistent }: ActiveAndStoredConfigs,
+function changesFirewall({ active, persistent }: ActiveAndStoredConfigs): boolean {
+  return settingDifferences(persistent?.text ?? '', active.text).some(({ document }) => isFirewallDocument(document));
+}
+
+/** Ends the trial of a firewall that cuts off another node, since waiting would only prolong that. */
+async function whyFirewallUnproven(
+  { name, session, options }: OpenNode,
+  configs: ActiveAndStoredConfigs,
   context: StepContext,
-): Promise<boolean> {
+): Promise<string | undefined> {
+  if (!changesFirewall(configs) || configs.persistent === undefined) return undefined;
+  const verdict = await testFirewall(name, context);
+  if (verdict.kind !== 'failed') return verdict.kind === 'retry' ? verdict.why : undefined;
+  await session
+    .applyConfiguration({ config: configs.persistent.text, mode: 'no-reboot' }, options)
+    .catch(ignoreConnectionLoss);
+  throw verdict.error;
+}
+
+/** True if a firewall change blocks new connections to the API server. Kubelets and this run would not notice, since theirs stay open. */
+async function closesApiServer(name: string, configs: ActiveAndStoredConfigs, context: StepContext): Promise<boolean> {
   const reached = nodeIn(context.observation, name)?.reached;
   if (reached?.kind !== 'secure' || reached.via !== undefined) return false;
   if (!controlPlanes(context.cluster).some((node) => node.name === name)) return false;
-  const changes = settingDifferences(persistent?.text ?? '', active.text);
-  if (!changes.some(({ document }) => isFirewallDocument(document))) return false;
+  if (!changesFirewall(configs)) return false;
   return (await context.reach.portState(reached.address, KUBERNETES_API_PORT, context.signal)) === 'filtered';
 }
 

@@ -12,6 +12,7 @@ import { nodesInRolloutOrder } from '../../../observe/facts/node-turns.ts';
 import { nodeIn, valueOf, type NodeObservation, type Observation } from '../../../observe/facts/observation.ts';
 import type { ConfigDifference } from '../../../observe/machine-config/diff.ts';
 import type { NodeSpec } from '../../../spec/model.ts';
+import { isFirewallDocument } from '../../../talos/effective/firewall.ts';
 import { changeText, consentedUnknownChanges, networkChanges, withPlannedChanges } from '../../config/index.ts';
 import { isOnlyControlPlane } from '../../core/step/admissions.ts';
 import { admitWithVoters } from '../../core/step/admit-voters.ts';
@@ -22,9 +23,20 @@ import { checkNodeHealthy, recoveryArguments, type RecoveryArguments } from '../
 import { isRepair, mayRepair } from '../../core/step/repairs.ts';
 import { readRunningConfig, TRY_MS, tryConfig } from '../../core/step/send-config.ts';
 import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts';
-import { defineStep, done, due, GO, pending, wait, type Admission, type Judgement } from '../../core/step/step-kind.ts';
+import {
+  defineStep,
+  done,
+  due,
+  GO,
+  pending,
+  sends,
+  wait,
+  type Admission,
+  type Judgement,
+} from '../../core/step/step-kind.ts';
 import type { ConfigChanges, NodeStep, Step } from '../../core/step/step.ts';
 import { refuseIfStaged } from '../../core/step/stored-config.ts';
+import { notePathsBeforeFirewall } from '../firewall-test.ts';
 import { keepTriedConfig } from '../try-config.ts';
 
 type NetworkStep = NodeStep<ConfigChanges & RecoveryArguments & { mends?: true; hasUnknown?: true }>;
@@ -186,8 +198,12 @@ export function admit(step: NodeStep<RecoveryArguments>, observation: Observatio
 
 async function run(step: NetworkStep, context: StepContext, node: OpenNode): Promise<ActionOutcome> {
   const seen = nodeIn(context.observation, node.name);
-  if (!triesConfig(seen)) return tryNetwork(step, context, node);
-  return keepTriedConfig(node.name, context, isRepair(step) ? undefined : nodeNameOf(seen));
+  const nodeName = isRepair(step) ? undefined : nodeNameOf(seen);
+  if (triesConfig(seen)) return keepTriedConfig(node.name, context, { nodeName, staysInPlace: true });
+  const { differences = [] } = (seen && valueOf(seen.facts.config)) ?? {};
+  if (nodeName !== undefined && differences.some((one) => isFirewallDocument(one.document) && sends(step, one)))
+    await notePathsBeforeFirewall(node.name, context);
+  return tryNetwork(step, context, node);
 }
 
 interface TrialHooks {

@@ -239,7 +239,7 @@ async function run(step: MoveStep, context: StepContext, node: OpenNode): Promis
     return { kind: 'retry', why: 'the Kubernetes API' };
   const trial = sending(step, step.args.places);
   if (triesHandover(step, seen)) return keepHandover(trial, seen, node, context);
-  if (triesConfig(seen)) return keepTriedConfig(node.name, context, name);
+  if (triesConfig(seen)) return keepTriedConfig(node.name, context, { nodeName: name });
   const [to, bootId] = [step.args.to, valueOf(seen.facts.bootId)];
   if (bootId === undefined) return { kind: 'retry', why: `${node.name} to report its boot id` };
   const places = step.args.places;
@@ -323,7 +323,7 @@ async function keepHandover(
       return { kind: 'retry', why: `another control plane to reach ${name} at ${to}` };
   }
   if (!isAnnounced(seen, handover)) return { kind: 'retry', why: `etcd to list ${name} at ${to || FROM_DHCP}` };
-  return keepTriedConfig(name, context, nodeNameOf(seen), base);
+  return keepTriedConfig(name, context, { nodeName: nodeNameOf(seen), nextBoot: base });
 }
 
 /** Finds a machine that has the new address. A refused connection also proves that one has it. */
