@@ -99,8 +99,8 @@ export class WaitCauses {
       const reported = await readNodeProblems(session, node.options);
       this.#bootWaits = serviceWaits(await session.serviceList(node.options)).join('; ') || undefined;
       const problems = this.#isPlannedOutage ? reported.filter((one) => !followsFromOutage(one)) : reported;
-      const final = await this.#findFinal(node, problems);
-      let first = final ?? problems[0];
+      const { final, foreign } = await this.#findRefusals(node, problems);
+      let first = final ?? foreign ?? problems[0];
       if (first?.kind === 'etcd-majority')
         first = { ...first, ...explainMissingLeader(await this.#readMembers(signal)) };
       return (
@@ -108,7 +108,7 @@ export class WaitCauses {
           kind: first.kind,
           message: `${name}: ${first.message}`,
           problem: first.message,
-          hint: hintFor(name, first),
+          hint: first === foreign ? FOREIGN_HINT : hintFor(name, first),
           isFinal: final !== undefined,
         }
       );
@@ -128,24 +128,37 @@ export class WaitCauses {
     );
   }
 
-  /** Finds a permanent failure: a component that the step needs rejects a setting, and this run will not correct that setting. */
-  async #findFinal(node: OpenNode, problems: readonly NodeProblem[]): Promise<NodeProblem | undefined> {
+  /**
+   * Finds the settings that a component which the step needs rejects. `final`: this run will not correct it. `foreign`: the file does not have it,
+   * so only some runs remove it.
+   */
+  async #findRefusals(
+    node: OpenNode,
+    problems: readonly NodeProblem[],
+  ): Promise<Partial<Record<'final' | 'foreign', NodeProblem | undefined>>> {
     const refusing = problems.filter(
       ({ refused, service = '' }) => refused !== undefined && this.#neededComponents.includes(service),
     );
-    if (refusing.length === 0) return undefined;
+    if (refusing.length === 0) return {};
     const running = await readRunningConfig(node);
     // Before the restart, a rejected setting is final only if the desired config has it too. Otherwise another step may be about to correct
     // it.
     const wanted = this.#tools.rendered.get(node.name)?.config ?? '';
-    if (!this.#hasRestarted) return refusing.find((problem) => isRefusedIn([running, wanted], problem));
+    if (!this.#hasRestarted) {
+      const final = refusing.find((problem) => isRefusedIn([running, wanted], problem));
+      return final ? { final } : { foreign: refusing.find((problem) => isRefusedIn([running], problem)) };
+    }
     // Talos restarts the kubelet with each config, so its crash is current even if the error names no flag.
-    return refusing.find(
+    const final = refusing.find(
       (problem) =>
         isRefusedIn([running], problem) || (problem.service === 'kubelet' && problem.refused?.flag === undefined),
     );
+    return { final };
   }
 }
+
+const FOREIGN_HINT =
+  'The cluster file does not have this setting. Unless the plan removes it, stop this run, and run `ichor apply --prune`.';
 
 /** The last control planes to go down lose their etcd leader, and then their static pods crash. */
 function followsFromOutage({ kind, service = '', refused }: NodeProblem): boolean {
