@@ -1,9 +1,11 @@
 /** The Kubernetes port over HTTPS with a client certificate. A whole Kubernetes client would add half a second to every start. */
 import type { Socket } from 'node:net';
+import { createSecureContext } from 'node:tls';
 import { promisify } from 'node:util';
 import { gunzip } from 'node:zlib';
 import { IchorError } from '../base/errors.ts';
 import { HttpClient, type HttpResponse } from '../base/http-client.ts';
+import { once } from '../base/once.ts';
 import { withDeadline, type Clock } from '../base/system.ts';
 import { startTls } from '../base/tls.ts';
 import { connectDirectly } from '../base/tunnel.ts';
@@ -36,15 +38,20 @@ export function openSockets(
     if (address !== undefined) return address;
     throw new IchorError('unreachable', `Kubernetes API at ${authority}: nothing listens at that address`);
   };
-  const tls = {
+  // Parsing the certificates and the key costs as much as a handshake, so all connections share the result.
+  const tls = once(() => ({
     host: target.host,
-    options: { ca: credentials.caPem, cert: credentials.certPem, key: credentials.keyPem },
-  };
+    options: {
+      secureContext: createSecureContext({ ca: credentials.caPem, cert: credentials.certPem, key: credentials.keyPem }),
+    },
+  }));
   const clients = new Map<string, HttpClient>();
   const clientFor = (address: SocketAddress): HttpClient => {
     const key = socketKey(address.host, address.port);
-    const connect = async (signal: AbortSignal): Promise<Socket> =>
-      startTls(await openSocket(address, { clock, dialer }, signal), tls, signal);
+    const connect = async (signal: AbortSignal): Promise<Socket> => {
+      const server = tls();
+      return startTls(await openSocket(address, { clock, dialer }, signal), server, signal);
+    };
     const client = clients.get(key) ?? new HttpClient({ authority, connect, keepsAlive: true });
     clients.set(key, client);
     return client;

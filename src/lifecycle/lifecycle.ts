@@ -18,7 +18,7 @@ import { cniInGitPass, createCniReader, type ReadCniInGit } from '../observe/obs
 import { endpointObservationPass } from '../observe/observer/existing-etcd.ts';
 import { flannelPass } from '../observe/observer/flannel.ts';
 import { formerSettingsPass } from '../observe/observer/former-settings.ts';
-import { withPasses } from '../observe/observer/passes.ts';
+import { inTurn, together, withPasses } from '../observe/observer/passes.ts';
 import { seenAddons, type SeenAddons } from '../observe/observer/offline-addons.ts';
 import { readRedactedConfigs, type SeenConfigs } from '../observe/observer/offline.ts';
 import { createIssuerKeeper, type IssuerKeeper } from '../observe/observer/kept-issuer.ts';
@@ -249,16 +249,20 @@ function openObserver(
     endpointObservationPass(deps),
     otherMachinesPass(deps),
     separateEtcdsPass(deps),
-    platformPass({ ...deps, addons, isAdopted: (name) => confirmed.has(`adopt:addon/${name}`) }),
-    flannelPass(deps.cluster),
-    manifestsObservationPass(deps.cluster, () => confirmed.has(SYNC_MANIFESTS)),
-    missingObjectsPass(deps.cluster),
-    removedObjectsPass(deps.cluster),
+    together(
+      inTurn(
+        platformPass({ ...deps, addons, isAdopted: (name) => confirmed.has(`adopt:addon/${name}`) }),
+        flannelPass(deps.cluster),
+      ),
+      manifestsObservationPass(deps.cluster, () => confirmed.has(SYNC_MANIFESTS)),
+      missingObjectsPass(deps.cluster),
+      removedObjectsPass(deps.cluster),
+      suspendedBudgetsPass(),
+      attachedVolumesPass(),
+      versionOwnersPass(),
+      balancerPass(deps),
+    ),
     formerSettingsPass(deps.prunes === true, deps.notes),
-    suspendedBudgetsPass(),
-    attachedVolumesPass(),
-    versionOwnersPass(),
-    balancerPass(deps),
     cniInGitPass(cniInGit),
   ]);
 }

@@ -9,12 +9,26 @@ export type ObservationPass = (
 ) => Promise<Observation>;
 
 export function withPasses(observer: LiveObserver, passes: readonly ObservationPass[]): LiveObserver {
-  const observe: LiveObserver['observe'] = async (request, signal) => {
-    let seen = await observer.observe(request, signal);
-    for (const pass of passes) seen = await pass(seen, { observer, request, signal });
+  const observe: LiveObserver['observe'] = async (request, signal) =>
+    inTurn(...passes)(await observer.observe(request, signal), { observer, request, signal });
+  return { ...observer, observe };
+}
+
+export function inTurn(...passes: readonly ObservationPass[]): ObservationPass {
+  return async (first, call) => {
+    let seen = first;
+    for (const pass of passes) seen = await pass(seen, call);
     return seen;
   };
-  return { ...observer, observe };
+}
+
+/** For passes that each set fields of their own, and read none of the others'. Their round trips overlap. */
+export function together(...passes: readonly ObservationPass[]): ObservationPass {
+  return async (seen, call) => {
+    const results = await Promise.all(passes.map((pass) => pass(seen, call)));
+    const added = results.flatMap(Object.entries).filter(([key, value]) => value !== Reflect.get(seen, key));
+    return { ...seen, ...Object.fromEntries(added) };
+  };
 }
 
 /** Whether this is a full observation, used for a plan. Polls during a wait are frequent, and read less. */
