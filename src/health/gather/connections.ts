@@ -2,14 +2,14 @@
 import { monotonic, sleep, type Clock } from '../../base/system.ts';
 import type { NodeReadings } from '../evidence.ts';
 import type { NodeReading } from './node-state.ts';
-import { lossesIn, neighbours, silentNeighbours, findStuckConnections, tcpCounter } from './proc-net.ts';
+import { isConnecting, lossesIn, neighbours, silentNeighbours, findStuckConnections, tcpCounter } from './proc-net.ts';
 import { whyNoDnsAnswer } from './spot-checks.ts';
 
 type Source = NodeReading & { readonly clock: Clock; readonly mirrors: readonly string[] };
 
-/** The initial samples span three seconds: a SYN is resent after one second, and the kernel gives up on a neighbour after three. */
-const INITIAL_SAMPLING = { count: 3, gapMs: 1_500 };
-/** Rapid samples, taken if the initial ones showed retransmissions. A lost packet is resent after 200 ms, so slower sampling would miss it. */
+/** The initial samples are more than a second apart, after which a SYN is resent. */
+const INITIAL_SAMPLING = { count: 2, gapMs: 1_200 };
+/** Rapid samples, taken if the initial ones showed retransmissions or something that has no answer yet. A lost packet is resent after 200 ms, so slower sampling would miss it. */
 const RAPID_SAMPLING = { count: 30, gapMs: 200 };
 
 /** Samples the node's TCP connections and tests its DNS. The DNS query also triggers ARP for the gateway, so the ARP table is read last. */
@@ -19,11 +19,12 @@ export async function readConnections(source: Source): Promise<Partial<NodeReadi
     whyNoDnsAnswer({ ...source, now: source.clock.now() }),
     sample(source, INITIAL_SAMPLING),
   ]);
-  const after = await readProc(source, 'net/snmp');
+  const [after, firstArp] = await Promise.all([readProc(source, 'net/snmp'), readProc(source, 'net/arp')]);
   const rise = (counter: string): number => tcpCounter(after, counter) - tcpCounter(before, counter);
-  const isSuspect = rise('RetransSegs') > 1 || findStuckConnections(first).length > 0;
+  const isSuspect =
+    rise('RetransSegs') > 1 || findStuckConnections(first).length > 0 || isConnecting(first.at(-1) ?? '');
   const tables = [...first, ...(isSuspect ? await sample(source, RAPID_SAMPLING) : [])];
-  const arp = await readProc(source, 'net/arp');
+  const arp = isSuspect || silentNeighbours(firstArp).length > 0 ? await laterArp(source, isSuspect) : firstArp;
   return {
     dnsError,
     silentNeighbours: silentNeighbours(arp),
@@ -32,6 +33,14 @@ export async function readConnections(source: Source): Promise<Partial<NodeReadi
     losses: lossesIn(tables),
     checksumErrors: rise('InCsumErrors'),
   };
+}
+
+/** The kernel gives up on a neighbour after three seconds. Until then, one that is only slow looks the same. */
+const NEIGHBOUR_MS = 3_000;
+
+async function laterArp(source: Source, hasWaited: boolean): Promise<string> {
+  if (!hasWaited) await sleep(source.clock, NEIGHBOUR_MS - INITIAL_SAMPLING.gapMs, source.options.signal);
+  return readProc(source, 'net/arp');
 }
 
 async function sample(source: Source, { count, gapMs }: typeof INITIAL_SAMPLING): Promise<readonly string[]> {

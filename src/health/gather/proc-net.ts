@@ -66,6 +66,11 @@ function countLossesAndRecoveries(history: readonly Socket[]): Omit<PacketLoss, 
   };
 }
 
+/** True if a connection waits for the answer to its SYN. */
+export function isConnecting(table: string): boolean {
+  return socketHistories([table]).some(([{ isOpen }]) => !isOpen);
+}
+
 /** The connections that were retransmitting and never recovered during sampling. */
 export function findStuckConnections(tables: readonly string[]): readonly StuckConnection[] {
   return socketHistories(tables).flatMap((history) => {
