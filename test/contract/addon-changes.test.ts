@@ -5,6 +5,7 @@ import { map } from '../../src/kubernetes/objects.ts';
 import { unattendedSubplan } from '../../src/lifecycle/core/plan/unattended.ts';
 import { valueOf } from '../../src/observe/facts/observation.ts';
 import { operatorWorld, type OperatorWorld, type WorldOptions } from '../support/example-world.ts';
+import { withoutPrecautions } from '../../src/lifecycle/core/plan/plan.ts';
 
 const fileWith = (cni: string, rest = ''): string => `
 ichor: 1
@@ -36,7 +37,7 @@ async function applied(text: string, options?: WorldOptions): Promise<OperatorWo
 async function planned(text: string, options: WorldOptions): Promise<readonly unknown[]> {
   const { plan } = await (await operatorWorld(text, options)).plan();
   const rules = plan.findings.map(({ rule }) => rule).filter((rule) => rule.startsWith('addon-'));
-  return [...plan.steps.flatMap(({ id, args }) => args['changes'] ?? id), ...rules];
+  return [...withoutPrecautions(plan.steps).flatMap(({ id, args }) => args['changes'] ?? id), ...rules];
 }
 
 test('Cilium goes one minor at a time, back only with a consent, and unattended only in a window', async () => {

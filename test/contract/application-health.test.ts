@@ -45,9 +45,24 @@ test('DNS that breaks during a run fails that run with its closing advice, and e
   expect(text).toMatch(/pods on cp-1 cannot resolve the names of Services. That worked before[^]*Commit /);
   expect(code).toBe(3);
   expect((await lab.ichor('apply --yes', 3)).text).toContain('That worked before');
+  expect(await lab.start('apply --yes', 'other').ended).toMatchObject({
+    code: 3,
+    text: expect.stringContaining('That worked before'),
+  });
   await scaleDns(lab, 2);
   expect(probesOf(await lab.ichor('apply --yes'))).toEqual(BOTH);
   expect(probesOf(await lab.ichor('apply --yes'))).toEqual([]);
+  expect(probesOf(await lab.start('apply --yes', 'third').ended)).toEqual([]);
+});
+
+test('a kubelet setting that breaks DNS fails its run, and the run that takes it back passes', async () => {
+  const { lab } = await simulatedLab();
+  const base = lab.file;
+  lab.edit((file) => file.patches.push({ machine: { kubelet: { clusterDNS: ['10.96.0.53'] } } }));
+
+  expect((await lab.ichor('apply --yes', 3)).text).toContain('cannot resolve the names of Services. That worked');
+  lab.write(base);
+  expect(probesOf(await lab.ichor('apply --yes'))).toContain('probe-pods/after');
 });
 
 test('DNS that was broken before does not fail a run', async () => {

@@ -5,6 +5,7 @@ import { once } from '../../src/base/once.ts';
 import { setService } from '../../src/sim/machine/services.ts';
 import { broughtUp, edited, FILE, line, patched } from '../support/edited-cluster.ts';
 import { operatorWorld } from '../support/example-world.ts';
+import { probed } from '../support/probed.ts';
 
 test('a run on one node says that it goes before the canary', async () => {
   const run = await edited(
@@ -149,11 +150,12 @@ test('an extension service that fails on a Ready node holds the same setting on 
   const same = await (await operatorWorld({ text: text('new', 'new') }, { inside: first })).apply();
   const other = await (await operatorWorld({ text: text('new', 'other') }, { inside: first })).plan();
 
-  expect(same.outcomes.map(({ step, kind }) => [step.id, kind])).toEqual([
+  const outcomes = same.outcomes.filter(({ step }) => step.kind !== 'probe-pods');
+  expect(outcomes.map(({ step, kind }) => [step.id, kind])).toEqual([
     ['service-ready/w-1/ext-lldpd', 'failed'],
     ['change-config/w-2', 'blocked'],
   ]);
-  expect(other.plan.steps.map(({ id }) => id)).toEqual(['change-config/w-2']);
+  expect(other.plan.steps.map(({ id }) => id)).toEqual(probed(['change-config/w-2']));
 });
 
 test('a setting that restarts nothing goes wave by wave too', async () => {

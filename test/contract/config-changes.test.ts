@@ -1,5 +1,6 @@
 /** A running cluster follows what is changed in its file: each change in effect on the node, in turn, and nothing else touched. */
 import { describe, expect, test } from 'vitest';
+import { withoutPrecautions } from '../../src/lifecycle/core/plan/plan.ts';
 import {
   activeDocument,
   activeText,
@@ -91,7 +92,7 @@ test('a kubelet with a wrong argument ends the rollout at the first control plan
   const { plan } = await after.plan();
   const result = await after.apply();
 
-  expect(plan.steps.map(({ id, impact, waitsFor }) => [id, impact, waitsFor])).toEqual([
+  expect(withoutPrecautions(plan.steps).map(({ id, impact, waitsFor }) => [id, impact, waitsFor])).toEqual([
     ['change-config/cp-2', 'restart', []],
     ['change-config/cp-3', 'restart', ['change-config/cp-2']],
     // It has the VIP.
@@ -99,7 +100,7 @@ test('a kubelet with a wrong argument ends the rollout at the first control plan
     ['change-config/w-1', 'restart', ['change-config/cp-1']],
   ]);
   expect(result).toMatchObject({ exit: 3, message: expect.stringContaining('cp-2: kubelet keeps crashing') });
-  expect(doneSteps(after)).toEqual([]);
+  expect(doneSteps(after)).toEqual(['probe-pods/before']);
   for (const name of ['cp-1', 'cp-3', 'w-1'])
     expect(valueAt(await activeDocument(after, name), 'machine', 'kubelet', 'extraArgs')).toBeUndefined();
 });
@@ -112,7 +113,8 @@ test('a change that a killed run has just sent is taken back, and the kubelet re
 
   const result = await (await world({}, { inside: plain, prunes: true })).apply();
 
-  expect(result, result.message).toMatchObject({ exit: 0, outcomes: [{ kind: 'done' }] });
+  expect(result, result.message).toMatchObject({ exit: 0 });
+  expect(result.outcomes.find(({ step }) => step.kind === 'change-config')).toMatchObject({ kind: 'done' });
 });
 
 // @proves S1-45
@@ -135,7 +137,7 @@ test('what takes a reboot waits until the node is named, is stored, and then the
     hint: expect.stringContaining('--confirm reboot:cp-1'),
   });
   expect(bootsBefore).toBe(boots);
-  expect(plan.steps.map(({ id }) => id)).toEqual(['reboot-for-config/cp-1']);
+  expect(plan.steps.map(({ id }) => id)).toEqual(probed(['reboot-for-config/cp-1']));
   expect(done, done.message).toMatchObject({ exit: 0, plan: { steps: [], differences: [] } });
   expect(named.simulation.view('cp-1').machine.boots).toBe(boots + 1);
   // NO_REBOOT and STAGED, never AUTO or REBOOT.
@@ -214,5 +216,9 @@ test('an upgrade goes on without a change that only the new version knows, and t
   const result = await after.apply();
 
   expect(result, result.message).toMatchObject({ exit: 0 });
-  expect(doneSteps(after)).toEqual([...probed(['save-etcd', 'upgrade/cp-1']), 'reboot-for-config/cp-1']);
+  expect(doneSteps(after)).toEqual([
+    ...probed(['save-etcd', 'upgrade/cp-1']),
+    'reboot-for-config/cp-1',
+    'probe-pods/after',
+  ]);
 });

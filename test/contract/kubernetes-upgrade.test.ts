@@ -294,7 +294,7 @@ test('a plan that takes away what blocks the upgrade says that the upgrade follo
   const { plan } = await after.plan();
 
   expect(plan).toMatchObject({
-    steps: [{ id: 'change-config/cp-1' }],
+    steps: [{ id: 'probe-pods/before' }, { id: 'change-config/cp-1' }, { id: 'probe-pods/after' }],
     differences: [],
     findings: [{ severity: 'notice', message: expect.stringMatching(/v1.35.4 follows.*pod-infra-container-image/) }],
   });

@@ -4,6 +4,7 @@ import { operatorWorld, type OperatorWorld } from '../support/example-world.ts';
 import { bootstrap, leaveEtcdCluster } from '../../src/sim/machine/etcd.ts';
 import { createMemoryDatabaseFile } from '../support/memory-store.ts';
 import { operations } from '../../src/lifecycle/subjects.ts';
+import { withoutPrecautions } from '../../src/lifecycle/core/plan/plan.ts';
 
 // @proves F1-8
 test('an image of etcd that takes minutes to come is waited for: one Bootstrap, and never a second that would cancel the pull', async () => {
@@ -38,7 +39,7 @@ test('a control plane whose etcd has left is rebooted, and is a voter again', as
   const { plan } = await simulated.plan();
   const result = await simulated.apply();
 
-  expect(plan.steps.map(({ id, impact }) => `${id} ${impact}`)).toEqual([
+  expect(withoutPrecautions(plan.steps).map(({ id, impact }) => `${id} ${impact}`)).toEqual([
     'restart-etcd/cp-3 reboot',
     'join-etcd/cp-3 none',
     expect.stringContaining('node-ready/cp-3'),

@@ -51,7 +51,7 @@ test('from 1.13 to 1.14 with patches of the kubelet and the API server: upgrades
   );
   expect(upgraded, upgraded.message).toMatchObject({ exit: 0 });
   expect(result, result.message).toMatchObject({ exit: 0 });
-  expect(result.outcomes.map(({ step }) => step.id)).toEqual(['change-config/cp-1', 'change-config/w-1']);
+  expect(result.outcomes.map(({ step }) => step.id)).toEqual(probed(['change-config/cp-1', 'change-config/w-1']));
   expect(added, added.message).toMatchObject({ exit: 0 });
   expect(left.differences.filter(({ isInert }) => isInert !== true)).toEqual([]);
 });
@@ -78,7 +78,7 @@ test('the same with patches that are written as documents of 1.14 in the same ch
   expect(same.findings.map(({ rule }) => rule)).not.toContain('config-rewritten');
   expect(findings.map(({ rule }) => rule)).toContain('config-rewritten');
   expect(result, result.message).toMatchObject({ exit: 0 });
-  expect(result.outcomes.map(({ step }) => step.id)).toEqual(['change-config/cp-1', 'change-config/w-1']);
+  expect(result.outcomes.map(({ step }) => step.id)).toEqual(probed(['change-config/cp-1', 'change-config/w-1']));
   expect(left.steps).toEqual([]);
   expect(left.differences.filter(({ isInert, wasFound }) => isInert !== true && wasFound !== true)).toEqual([]);
   expect(await activeText(changed, 'cp-1')).toContain('- identity: {}');

@@ -251,7 +251,7 @@ test('settings that leave the file with its first document of 1.14 go, and those
   const plans = [(await run.plan()).plan, await offlinePlan(run, upgraded)];
   const result = await run.apply();
 
-  const [live, offline] = plans.map(({ steps }) => steps.map(({ args }) => args['changes']));
+  const [live, offline] = plans.map(({ steps }) => withoutPrecautions(steps).map(({ args }) => args['changes']));
   expect(offline).toEqual(live);
   expect(result).toMatchObject({ exit: 2, message: expect.stringMatching(/(^|; )w-1 still differs/) });
   expect(await activeText(run, 'w-1')).toMatch(/^(?![^]*(swappiness|max-pods|old: x))[^]*fs\.file-max/);

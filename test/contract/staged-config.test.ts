@@ -5,6 +5,7 @@ import { applyConfiguration } from '../../src/sim/machine/apply.ts';
 import { readStoredMachineConfig } from '../../src/talos-api/resources/machine-config.ts';
 import { saveWorld } from '../support/saved-world.ts';
 import { activeText, operatorWorld, type OperatorWorld, type WorldOptions } from '../support/example-world.ts';
+import { probed } from '../support/probed.ts';
 
 function world(patches: string, options: WorldOptions = {}, worker = '10.0.4.111'): Promise<OperatorWorld> {
   const text = `
@@ -94,7 +95,7 @@ test.each([
 test('the file is the same: the next run only reboots', async () => {
   const after = await world('[{ machine: { env: { GODEBUG: x } } }]', { inside: await killed(), confirmed: ['w-1'] });
 
-  expect((await after.plan()).plan.steps).toMatchObject([{ id: 'reboot-for-config/w-1' }]);
+  expect((await after.plan()).plan.steps.map(({ id }) => id)).toEqual(probed(['reboot-for-config/w-1']));
 });
 
 test.each([{ verb: 'shutdown', node: 'w-1', force: false }, { verb: 'shutdown-all' }] as const)(

@@ -23,6 +23,7 @@ export const removeAddon = defineStep<RemoveStep>({
   readsKubernetes: true,
   readsPlatform: true,
   deadlineMs: 10 * 60_000,
+  traits: () => ({ affectsTraffic: true }),
   outcome: ({ args }) => ({ change: 'remove', goal: `remove ${args.title}` }),
   describe: (step) => `remove ${step.args.title}`,
   judge,

@@ -23,6 +23,7 @@ export const resetEtcd = defineStep<ResetEtcdStep>({
   traits: ({ args }) => ({
     destroys: args,
     erasesEphemeral: true,
+    affectsTraffic: false,
     ...(args.endsEtcd && { sharesOutage: true, drains: false, emptiesEtcd: true }),
   }),
   describe: (step) => `wipe etcd on ${step.node}, and reboot it`,

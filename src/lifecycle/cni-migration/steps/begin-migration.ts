@@ -23,7 +23,7 @@ export const beginMigration = defineStep<BeginStep>({
   readsPlatform: true,
   // Allows for a few images, each with Talos' 20-minute pull timeout.
   deadlineMs: 90 * 60_000,
-  traits: ({ args }) => ({ needsBackup: 'routine', beginsOutageMs: args.outageMs }),
+  traits: ({ args }) => ({ needsBackup: 'routine', affectsTraffic: true, beginsOutageMs: args.outageMs }),
   describe: ({ args }) => `prepare the move from flannel to ${args.title}`,
   outcome: ({ args: { title, installer, outageMs, reboots } }) => ({
     goal: migrationGoal(title),

@@ -11,7 +11,7 @@ export const endMigration = defineStep<ClusterStep<{ isResumed: boolean }>>({
   readsKubernetes: true,
   readsPlatform: true,
   deadlineMs: 10 * 60_000,
-  traits: ({ args }) => ({ affectsTraffic: true, restoresTraffic: args.isResumed }),
+  traits: ({ args }) => ({ affectsTraffic: args.isResumed, restoresTraffic: args.isResumed }),
   describe: () => 'end the CNI migration',
   judge(step, { platform, flannel }) {
     if (platform?.kind !== 'read' || flannel?.kind === 'unread') return pending('the Kubernetes API');

@@ -89,7 +89,7 @@ export const changeConfig = defineStep<ChangeStep>({
     isIndependent: impact === 'live',
     mayBreakAddons: true,
     precedesManifests: args.changesManifests === true,
-    affectsTraffic: args.changesEndpoint === true,
+    ...(args.changesEndpoint && { affectsTraffic: true }),
     isRoutine: true,
     sends: args.places,
     needsComponents: args.restarts,

@@ -10,7 +10,9 @@ import { probePods } from './probe-pods.ts';
 
 /** A run takes one baseline. Each of its rounds ends with a probe, so an upgrade path stops at the stage that breaks something. */
 export function withProbes(plan: Plan, input: PlanInput, memory: ProbeMemory = {}): Plan {
-  const isNeeded = memory.isDue === true || plan.steps.some(affectsTraffic);
+  // An earlier run's change may be half done, so its probe waits for the round in which nothing else is left.
+  const isDue = memory.isDue === true && (memory.baseline !== undefined || plan.steps.length === 0);
+  const isNeeded = isDue || plan.steps.some(affectsTraffic);
   if (!isNeeded || plan.steps.some(startsOrEndsCluster)) return plan;
   const mustPass = plan.steps.some((step) => traitsOf(step).restoresTraffic === true);
   const draft = draftOf(input);
@@ -37,11 +39,14 @@ export function withProbes(plan: Plan, input: PlanInput, memory: ProbeMemory = {
   return { ...plan, steps, estimateMs: criticalPathMs(steps) };
 }
 
+/** Whatever restarts a service, a system pod or a node of the cluster, unless the step declares that it is harmless. */
 function affectsTraffic(step: Step): boolean {
-  const { affectsTraffic: declared, upgrades, restores, syncsManifests, cni, addon, followsBoot } = traitsOf(step);
-  if (declared !== undefined) return declared;
-  if (upgrades !== undefined) return followsBoot !== true;
-  return restores !== undefined || syncsManifests === true || (cni === 'install' && addon?.isUpdate === true);
+  const traits = traitsOf(step);
+  if (traits.affectsTraffic !== undefined) return traits.affectsTraffic;
+  // No pod has run on the node yet, or none will.
+  if (traits.followsBoot === true || traits.leavesCluster === true || traits.outage === 'stop') return false;
+  const { restartsService, takesNodeDown, upgrades, restores, syncsManifests, addon } = traits;
+  return [restartsService, takesNodeDown, upgrades, restores, syncsManifests, addon?.isUpdate].some(Boolean);
 }
 
 function startsOrEndsCluster(step: Step): boolean {

@@ -53,7 +53,7 @@ export interface Traits {
   readonly needsBackup?: BackupOccasion | undefined;
   /** The step safeguards other steps and changes no node. */
   readonly isPrecaution?: boolean;
-  /** The step may break pod traffic, Services or DNS, so the pod probe surrounds the plan. Implied by upgrades and restores. */
+  /** The step may break pod traffic, Services or DNS, so the pod probe surrounds the plan. Implied by every restart; `false` says that one is harmless. */
   readonly affectsTraffic?: boolean;
   /** The step only judges finished work, so the operation's closing advice holds even if it fails. */
   readonly judgesResult?: boolean;

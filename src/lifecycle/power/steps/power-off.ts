@@ -33,7 +33,7 @@ export const POWER_CUT_READS = {
 } as const;
 
 export function powerCutTraits({ args }: NodeStep<CutArguments>): Traits {
-  return { drains: args.was === 'secure' && !args.force, repairs: args.repairs };
+  return { drains: args.was === 'secure' && !args.force, repairs: args.repairs, affectsTraffic: false };
 }
 
 export const powerOffStep = defineStep<NodeStep<CutArguments & { isSoft: boolean }>>({

@@ -61,6 +61,7 @@ export const resetNode = defineStep<ResetStep>({
   deadlineMs: 60 * 60_000,
   traits: ({ args }) => ({
     resetsNode: true,
+    affectsTraffic: false,
     destroys: args,
     wipes: { volumes: args.volumes, disks: args.lostDisks },
     drains: args.graceful,
