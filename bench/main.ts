@@ -11,6 +11,7 @@ import { benchWatch } from './watch.ts';
 import { keepsLimit, type BenchResult } from './measure.ts';
 import { benchTalosBringUp } from './talos-bring-up.ts';
 import { benchBinary } from './binary.ts';
+import { benchTalosDaily } from './talos-daily.ts';
 
 const BENCHES: Readonly<Record<string, () => Promise<readonly BenchResult[]>>> = {
   small: benchSmall,
@@ -23,6 +24,7 @@ const BENCHES: Readonly<Record<string, () => Promise<readonly BenchResult[]>>> =
   watch: benchWatch,
   talos: benchTalos,
   'talos-bring-up': benchTalosBringUp,
+  'talos-daily': benchTalosDaily,
 };
 
 const names = process.argv.slice(2).filter((word) => !word.startsWith('--'));

@@ -99,7 +99,7 @@ export async function startCluster(
 }
 
 /** The running cluster of this checkout. */
-function findCluster(): RealCluster | undefined {
+export function findCluster(): RealCluster | undefined {
   const record = readRecord();
   return record === undefined || initOf(below(record.cgroup, 'network')) === undefined
     ? undefined

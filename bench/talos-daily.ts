@@ -1,0 +1,58 @@
+/** The commands that people run all day, against `talosctl health`, on an idle real cluster of three control planes. */
+import { setTimeout as wait } from 'node:timers/promises';
+import { findCluster, startCluster, type RealCluster } from '../test/talos/cluster/cluster.ts';
+import { addressOf } from '../test/talos/cluster/site.ts';
+import { median, type BenchResult } from './measure.ts';
+
+const ROUNDS = 11;
+/** For what a new cluster still does when it is called healthy. */
+const SETTLE_MS = 30_000;
+const PLANES = ['cp-1', 'cp-2', 'cp-3'].map((node) => addressOf(node));
+const HEALTH = `talosctl -e ${PLANES[0]} -n ${PLANES[0]} health --control-plane-nodes ${PLANES.join()}`;
+const BOUNDS = { 'ichor status': 1.5, 'ichor plan': 2, 'ichor doctor': 5 };
+const PROBING = 'ichor doctor --probe';
+
+/** Uses the running cluster of this checkout, if there is one. */
+export async function benchTalosDaily(): Promise<readonly BenchResult[]> {
+  const running = findCluster();
+  if (running !== undefined) return measure(running);
+  const { cluster } = await startCluster({ controlPlanes: 3, workers: 0 });
+  try {
+    await cluster.output('ichor', 'apply', '--yes');
+    await wait(SETTLE_MS);
+    return await measure(cluster);
+  } finally {
+    await cluster.down();
+  }
+}
+
+async function measure(cluster: RealCluster): Promise<readonly BenchResult[]> {
+  const daily = await medians(cluster, [HEALTH, ...Object.keys(BOUNDS)], ROUNDS);
+  const probing = await medians(cluster, [PROBING], 3);
+  return [
+    ...Object.entries(BOUNDS).map(([command, atMost]): BenchResult => ({
+      name: `\`${command}\` against \`talosctl health\``,
+      value: daily(command) / daily(HEALTH),
+      unit: 'ratio',
+      limit: { atMost },
+      detail: `${daily(command).toFixed(0)} ms, and ${daily(HEALTH).toFixed(0)} ms`,
+    })),
+    { name: 'one pod probe', value: probing(PROBING) - daily('ichor doctor'), unit: 'ms', detail: 'a run has two' },
+  ];
+}
+
+/** The commands take turns, so that all meet the same load. Each must succeed. The first round only fills caches. */
+async function medians(
+  cluster: RealCluster,
+  commands: readonly string[],
+  rounds: number,
+): Promise<(command: string) => number> {
+  const times = new Map(commands.map((command): [string, number[]] => [command, []]));
+  for (let round = 0; round <= rounds; round += 1)
+    for (const [command, own] of times) {
+      const start = performance.now();
+      await cluster.output(...command.split(' '));
+      if (round > 0) own.push(performance.now() - start);
+    }
+  return (command) => median(times.get(command) ?? []);
+}
