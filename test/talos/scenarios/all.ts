@@ -38,6 +38,8 @@ import { vmConfigReboot, vmExtension, vmFailingInstaller, vmRollback, vmUpgrade 
 import { vmLockedVolume, vmStateEncryption, vmVolumes } from './vm-volumes.ts';
 import { watching } from './watching.ts';
 import { doctorCures } from './doctor-cures.ts';
+import { doctorPairs } from './doctor-pairs.ts';
+import { firewallTrial, wrongClusterDns } from './probed-changes.ts';
 import { secretVariables } from './secret-variables.ts';
 import {
   singleInstall,
@@ -65,6 +67,8 @@ export const SCENARIOS: readonly Scenario[] = [
   deadResolver,
   deadGateway,
   platformGateway,
+  firewallTrial,
+  wrongClusterDns,
   removeControlPlane,
 
   badMirror,
@@ -95,6 +99,7 @@ export const SCENARIOS: readonly Scenario[] = [
   doctorSettings,
   doctorFirstDay,
   doctorLayer,
+  ...doctorPairs,
 
   watching,
   deployment,

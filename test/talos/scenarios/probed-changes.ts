@@ -1,0 +1,71 @@
+/** Changes that only the probe's pods show to be wrong. */
+import { expect } from 'vitest';
+import { addressOf } from '../cluster/site.ts';
+import type { Lab } from '../lab/lab.ts';
+import type { Scenario } from '../lab/scenario.ts';
+import { talosctl } from './doctor.ts';
+
+function patchNode(lab: Lab, node: string, patch: object): void {
+  lab.edit((file) => (file.nodes[node] = { ...file.nodes[node], patches: [patch] }));
+}
+
+export const wrongClusterDns: Scenario = {
+  name: 'wrong-cluster-dns',
+  title: 'a kubelet setting that breaks DNS does not end with "done", also on another computer',
+  on: {},
+  isRealOnly: true,
+  makesFaults: true,
+  async run(lab) {
+    const base = lab.file;
+    const node = lab.nodes.at(-1) ?? '';
+    patchNode(lab, node, { machine: { kubelet: { clusterDNS: ['10.96.0.53'] } } });
+    const broken = new RegExp(`the test pods to pass \\(pods on ${node} cannot resolve`);
+    await lab.ichorUntil('apply --yes', broken);
+
+    const other = lab.start('apply --yes', 'other');
+    expect(await other.says(broken)).toBe(true);
+    expect((await other.stop()).text).toContain('the test of the unfinished run counts');
+
+    lab.write(base);
+    expect((await lab.ichor('apply --yes')).text).toMatch(/step-done: pod traffic, Services and DNS work/);
+  },
+};
+
+/** An address that no node has in the file. */
+const OTHER_SOURCE = '10.5.0.213';
+const KUBELET_RULE = {
+  apiVersion: 'v1alpha1',
+  kind: 'NetworkRuleConfig',
+  name: 'kubelet',
+  portSelector: { ports: [10_250], protocol: 'tcp' },
+  ingress: [{ subnet: '10.5.0.0/27' }],
+};
+
+export const firewallTrial: Scenario = {
+  name: 'firewall-trial',
+  title: 'a firewall that looks right in the file is kept only if the other nodes still reach the kubelet',
+  on: { controlPlanes: 3 },
+  isRealOnly: true,
+  makesFaults: true,
+  async run(lab) {
+    const base = lab.file;
+    const inNetworkOf = (node: string, line: string) => lab.real.inNetworkOf(node, ...line.split(' '));
+    const config = () => talosctl(lab, 'cp-2', 'get', 'machineconfig', 'v1alpha1', '--output=jsonpath={.spec}');
+    inNetworkOf('cp-2', `ip route add ${OTHER_SOURCE} via ${addressOf('cp-3')}`);
+    inNetworkOf(
+      'cp-3',
+      `nft add table ip source ; add chain ip source out { type nat hook postrouting priority 50 ; } ; add rule ip source out ip daddr ${addressOf('cp-2')} tcp dport 10250 snat to ${OTHER_SOURCE}`,
+    );
+    patchNode(lab, 'cp-2', KUBELET_RULE);
+
+    expect((await lab.ichor('apply --yes', 3)).text).toContain('was not kept: cp-3 cannot reach its kubelet');
+    expect(await config()).not.toContain('NetworkRuleConfig');
+
+    inNetworkOf('cp-3', 'nft delete table ip source');
+    inNetworkOf('cp-2', `ip route delete ${OTHER_SOURCE}`);
+    expect((await lab.ichor('apply --yes')).text).not.toContain('not tested: whether');
+    expect(await config()).toContain('NetworkRuleConfig');
+    lab.write(base);
+    await lab.ichor('apply --yes');
+  },
+};
