@@ -187,8 +187,11 @@ test.each(onBoth)('Talos $talos: the line and the printed command cure $name by 
     const text = withPatches(sound, FAULTS[name].patch);
     const faulty = await operatorWorld(text, { inside: world, confirmed: consent.split(' ').slice(2) });
     await faulty.apply();
-    // The run's trial reverts a name server that does not answer. One that dies later is kept.
-    if (name === 'dns-fails') await send(world, text, 'cp-1', 'no-reboot');
+    // The run's trial reverts a name server that does not answer. One that dies later is kept, and recorded as the file's.
+    if (name === 'dns-fails') {
+      await send(world, text, 'cp-1', 'no-reboot');
+      await faulty.apply();
+    }
     await world.clock.advance(6 * 60_000);
 
     const cause = (await askDoctor(faulty, name)).find(({ rule }) => rule === name);
