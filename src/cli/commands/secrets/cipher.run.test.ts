@@ -61,7 +61,7 @@ test('`secrets set` creates no file whose rule would leave the value in the clea
   expect(existsSync(folder.path('vars.sops.yaml'))).toBe(false);
 });
 
-test('a declared variable under a key of the file is told to move into a patch', async () => {
+test('the hint for a variable outside a patch says that only patches expand it', async () => {
   const findings = await checked('variables: { E: { env: E } }, annotations: { example.com/a: "${E}" }');
 
   expect(findings.find(({ rule }) => rule === 'unresolved-placeholder')).toMatchObject({
