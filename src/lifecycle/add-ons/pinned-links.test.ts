@@ -23,3 +23,23 @@ test.each([
 
   expect(missing).toEqual(expected === undefined ? undefined : expect.stringContaining(expected));
 });
+
+test.each([
+  ['container', 'eth0', undefined],
+  ['container', 'lxc+', '`devices` names lxc+, and cp-1 has eth0'],
+  ['metal', 'eth0', '`devices` names eth0, and cp-1 has no link'],
+] as const)("on the platform %s, Cilium's device %s is checked against veth links", async (platform, devices, text) => {
+  const sound = await loadSound(spoiled(['  vip:', '  cni: cilium\n  vip:']));
+  const links = ['eth0', 'lxc1a'].map((id) => ({ metadata: { id }, spec: { type: 'ether', kind: 'veth' } }));
+  const session = { listResources: async () => links };
+  const reach = { reach: async () => ({ kind: 'open', reached: { kind: 'secure' }, session }) };
+
+  const missing = await missingLinks({
+    cluster: { ...sound, nodes: sound.nodes.map((node) => ({ ...node, platform })) },
+    reach: reach as unknown as StepContext['reach'],
+    signal: new AbortController().signal,
+    values: { devices },
+  });
+
+  expect(missing).toBe(text);
+});

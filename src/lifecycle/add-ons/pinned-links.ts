@@ -1,6 +1,7 @@
 /** Checks that nodes have the network interfaces named in the CNI's values. A CNI agent that cannot find its interface breaks the network. */
 import { createNodeReader } from '../../observe/probes/node-reader.ts';
 import { fieldsOf, type Fields } from '../../base/record.ts';
+import { isContainer } from '../../catalog/platforms.ts';
 import type { CniWants } from '../../spec/model.ts';
 import type { StepContext } from '../core/step/step-context.ts';
 import type { RunDeps } from '../core/runner/operation.ts';
@@ -35,15 +36,19 @@ export async function missingLinks({
   const wants = ofChain ?? (cni.kind === 'none' ? cni.install : undefined);
   const pinned = wants === undefined ? [] : pinnedLinks(values === undefined ? wants : { ...wants, values });
   if (pinned.length === 0) return undefined;
-  for (const { name } of cluster.nodes) {
+  for (const node of cluster.nodes) {
+    const { name } = node;
     const connection = await reach.reach(name, 'quick', signal);
     if (connection.kind === 'closed' || connection.reached.kind !== 'secure') continue;
     const found = await createNodeReader(connection.session, signal).links();
-    // Ignore the short-lived veth links of pods.
-    const links = found.filter(({ type, kind }) => type !== 'loopback' && kind !== 'veth').map((link) => link.name);
+    // The veth links of pods are short-lived. A container's own links are veth links too.
+    const links = found
+      .filter((link) => link.type !== 'loopback')
+      .filter((link) => link.kind !== 'veth' || (isContainer(node) && /^eth\d+$/.test(link.name)))
+      .map((link) => link.name);
     const missing = pinned.find((setting) => !links.some((link) => setting.matches(link)));
     if (missing !== undefined)
-      return `\`${missing.setting}\` names ${missing.names.join(', ')}, and ${name} has ${links.join(', ')}`;
+      return `\`${missing.setting}\` names ${missing.names.join(', ')}, and ${name} has ${links.join(', ') || 'no link'}`;
   }
   return undefined;
 }
