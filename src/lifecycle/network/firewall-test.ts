@@ -91,9 +91,9 @@ function etcdHost(name: string, { observation }: StepContext): string | undefine
 /** The tests that the file is known to fail. The plan has stopped for them, unless the file accepts that. */
 function knownClosed(name: string, context: StepContext): readonly string[] {
   const cluster = withConfigs(context.cluster, (node) => configOf(context.cluster, node));
-  // The tunnels of the CNIs and of KubeSpan use UDP.
+  // The tunnels of the CNIs and of KubeSpan use UDP or ESP.
   return closedPorts(cluster, specOf(context, name)).map(({ need }) =>
-    need.protocol === 'udp' ? 'pod' : String(need.port),
+    need.protocol === 'tcp' ? String(need.port) : 'pod',
   );
 }
 

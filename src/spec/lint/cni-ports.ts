@@ -4,8 +4,11 @@ import { listAt, mapAt, textAt, valueAt, type ConfigRecord } from '../../talos/e
 import type { Cni } from '../model.ts';
 
 export interface CniPort {
-  readonly protocol: 'tcp' | 'udp';
+  /** ESP has no ports, and no rule of Talos' firewall can allow it. */
+  readonly protocol: 'tcp' | 'udp' | 'esp';
   readonly port: number;
+  /** A pod sends the traffic. It arrives from the pod's address or, if masqueraded, from its node's. */
+  readonly isFromPods?: true;
   readonly effectIfClosed: string;
 }
 
@@ -22,20 +25,28 @@ function tunnelPort(port: number): CniPort {
   return { protocol: 'udp', port, effectIfClosed: 'pods do not reach pods on other nodes' };
 }
 
+/** Talos' firewall is on the node, so it also filters the tunnel's packets after they are decrypted. */
 function ciliumPorts(values: ConfigRecord): readonly CniPort[] {
-  const port = Number(values['healthPort'] ?? 4240);
-  const health: readonly CniPort[] =
-    values['healthChecking'] === false
-      ? []
-      : [{ protocol: 'tcp', port, effectIfClosed: 'Cilium reports the node as unreachable' }];
-  // With WireGuard encryption, the pod tunnel needs only the WireGuard port. IPsec does not use a port.
-  if (valueAt(values, 'encryption', 'enabled') === true)
-    return textAt(values, 'encryption', 'type') === 'wireguard' ? [tunnelPort(51_871), ...health] : health;
-  if (values['routingMode'] === 'native') return health;
-  return [
-    tunnelPort(Number(values['tunnelPort'] ?? 0) || (values['tunnelProtocol'] === 'geneve' ? 6081 : 8472)),
-    ...health,
+  const isOn = (...path: readonly string[]): boolean => String(valueAt(values, ...path)) === 'true';
+  const encryption = isOn('encryption', 'enabled') && (textAt(values, 'encryption', 'type') ?? 'ipsec');
+  const tunnel = Number(values['tunnelPort'] ?? 0) || (values['tunnelProtocol'] === 'geneve' ? 6081 : 8472);
+  const ports: readonly (CniPort | false)[] = [
+    encryption === 'wireguard' && tunnelPort(51_871),
+    encryption === 'ipsec' && { ...tunnelPort(0), protocol: 'esp' },
+    values['routingMode'] !== 'native' && tunnelPort(tunnel),
+    values['healthChecking'] !== false && {
+      protocol: 'tcp',
+      port: Number(values['healthPort'] ?? 4240),
+      effectIfClosed: 'Cilium reports the node as unreachable',
+    },
+    isOn('hubble', 'relay', 'enabled') && {
+      protocol: 'tcp',
+      port: Number(textAt(values, 'hubble', 'listenAddress')?.split(':').at(-1)) || 4244,
+      isFromPods: true,
+      effectIfClosed: 'Hubble Relay does not reach the agent',
+    },
   ];
+  return ports.filter((port) => port !== false);
 }
 
 /** If the file defines no pools, Ichor creates VXLAN pools. */

@@ -33,6 +33,8 @@ const network = (settings: string): Edit => ['  vip: 10.0.4.100\n', `  vip: 10.0
 const patches = (...all: readonly string[]): Edit => ['nodes:\n', `patches: [${all.join(', ')}]\nnodes:\n`];
 const NEWEST: Edit = ['v1.13.9', 'v1.14.1'];
 const cilium = (values: string): Edit => network(`cni: { cilium: { values: { ${values} } } }`);
+const WIREGUARD = 'encryption: { enabled: true, type: wireguard }';
+const RELAY = 'hubble: { relay: { enabled: true } }';
 const flannel = (fields: string): string => `{ apiVersion: v1alpha1, kind: KubeFlannelCNIConfig, ${fields} }`;
 
 test.each<[string, readonly Edit[], readonly string[], readonly string[]]>([
@@ -40,7 +42,9 @@ test.each<[string, readonly Edit[], readonly string[], readonly string[]]>([
   ['Cilium on 1.14', [network('cni: cilium'), NEWEST], [], ['UDP 8472', 'TCP 4240']],
   ['Geneve', [cilium('tunnelProtocol: geneve, healthChecking: false')], [], ['UDP 6081']],
   ['native routing', [cilium('routingMode: native')], [], ['TCP 4240']],
-  ['WireGuard', [cilium('encryption: { enabled: true, type: wireguard }')], [], ['UDP 51871', 'TCP 4240']],
+  ['WireGuard', [cilium(WIREGUARD)], [], ['UDP 51871', 'UDP 8472', 'TCP 4240']],
+  ['WireGuard without a tunnel', [cilium(`${WIREGUARD}, routingMode: native`)], [], ['UDP 51871', 'TCP 4240']],
+  ['Hubble Relay', [cilium(RELAY)], [], ['UDP 8472', 'TCP 4240', 'TCP 4244']],
   ['Calico', [network('cni: calico')], [], ['UDP 4789', 'TCP 5473']],
   [
     'Calico with BGP',
@@ -60,6 +64,24 @@ test.each<[string, readonly Edit[], readonly string[], readonly string[]]>([
 
   const ports = findings.flatMap(({ message }) => /closes (\w+) port (\d+)/.exec(message)?.slice(1).join(' ') ?? []);
   expect(ports).toEqual(expected);
+});
+
+const FOR_CILIUM = [TALOS, KUBELET, rule('health', '4240'), rule('vxlan', '8472', undefined, 'udp')];
+
+test.each<[string, string, readonly string[], readonly string[]]>([
+  ['IPsec with a default of block', 'encryption: { enabled: true, type: ipsec }', [BLOCK], ['drops the ESP packets']],
+  ["the chart's default encryption", 'encryption: { enabled: true }', [BLOCK], ['drops the ESP packets']],
+  ['IPsec with a default of accept', 'encryption: { enabled: true, type: ipsec }', [], []],
+  ["Relay from the nodes' addresses", RELAY, [BLOCK, rule('hubble', '4244')], []],
+  ["Relay from the pods' addresses", RELAY, [BLOCK, rule('hubble', '4244', 'subnet: 10.244.0.0/16')], []],
+  ['Relay from other addresses', RELAY, [BLOCK, rule('hubble', '4244', 'subnet: 10.9.0.0/24')], ['port 4244']],
+])("Cilium's traffic and the firewall: %s", async (_, values, documents, expected) => {
+  const findings = await lint(cilium(values), patches(...FOR_CILIUM, ...documents));
+
+  const found = findings.filter(({ rule: name }) => name === 'firewall-closes-port');
+  expect([...new Set(found.map(({ message }) => message))]).toEqual(
+    expected.map((text) => expect.stringContaining(text)),
+  );
 });
 
 const LOCAL = network('nameservers: [10.0.4.1]\n  timeservers: [10.0.4.1]');

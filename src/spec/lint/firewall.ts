@@ -10,7 +10,7 @@ import type { EffectiveFirewall, FirewallRule } from '../../talos/effective/fire
 import type { Finding } from '../finding.ts';
 import { isInside, passesSubnetFilter } from '../ip.ts';
 import { wantedIp, type NodeSpec } from '../model.ts';
-import { cniPorts } from './cni-ports.ts';
+import { cniPorts, type CniPort } from './cni-ports.ts';
 import { documentPosition, type ConfigRule, type ConfiguredCluster } from './rule.ts';
 
 export const firewallRules: readonly ConfigRule[] = [
@@ -34,13 +34,10 @@ function checkReplies(cluster: ConfiguredCluster): readonly Finding[] {
   });
 }
 
-interface RequiredPort {
-  readonly protocol: 'tcp' | 'udp';
-  readonly port: number;
+interface RequiredPort extends CniPort {
   /** The role that must accept the traffic. Default: all nodes. */
   readonly on?: NodeSpec['role'];
   readonly from?: NodeSpec['role'];
-  readonly effectIfClosed: string;
 }
 
 const REQUIRED_PORTS: readonly RequiredPort[] = [
@@ -114,13 +111,14 @@ export function closedPorts(
     if (need.on !== undefined && need.on !== node.role) return [];
     const rules = firewall.rules.filter((rule) => coversPort(rule, need));
     const needing = cluster.nodes.filter((other) => other !== node && (need.from ?? other.role) === other.role);
+    // If the default action is accept, each rule drops the sources that it does not list (network/nftables_chain_config.go).
+    const isOpenFor = (ip: string): boolean =>
+      firewall.blocks ? rules.some((rule) => allowsSource(rule, ip)) : rules.every((rule) => allowsSource(rule, ip));
+    if (need.isFromPods && config.kubernetes.pods.some((range) => isOpenFor(range.replace(/\/.*/, '')))) return [];
     const peers = needing.filter((other) => {
+      if (need.protocol === 'esp') return firewall.blocks;
       const ip = sourceAddressOf(cluster, other, need);
-      if (ip === undefined) return false;
-      // If the default action is accept, each rule drops the sources that it does not list (network/nftables_chain_config.go).
-      return firewall.blocks
-        ? !rules.some((rule) => allowsSource(rule, ip))
-        : !rules.every((rule) => allowsSource(rule, ip));
+      return ip !== undefined && !isOpenFor(ip);
     });
     if (peers.length === 0) return [];
     return { node, need, peers, isForAll: peers.length === needing.length, rule: rules[0]?.name, firewall };
@@ -140,9 +138,14 @@ export function closedPortFindings(cluster: ConfiguredCluster, closed: readonly 
   return [...byLine.values()].flatMap((alike) => {
     const [{ need, where }] = alike;
     const nodes = alike.map(({ node }) => `\`${node.name}\``).join(', ');
-    const message = `the firewall of ${nodes} closes ${need.protocol.toUpperCase()} port ${need.port} for ${peersText(alike)}: ${need.effectIfClosed}`;
-    const hint =
-      'Open the port with a NetworkRuleConfig. Established connections keep working, so the failure appears only later.';
+    const isIpsec = need.protocol === 'esp';
+    const effect = isIpsec
+      ? "drops the ESP packets of Cilium's IPsec"
+      : `closes ${need.protocol.toUpperCase()} port ${need.port} for ${peersText(alike)}`;
+    const message = `the firewall of ${nodes} ${effect}: ${need.effectIfClosed}`;
+    const hint = isIpsec
+      ? 'No NetworkRuleConfig can allow ESP. Use `encryption.type: wireguard`, or the default action `accept`.'
+      : 'Open the port with a NetworkRuleConfig. Established connections keep working, so the failure appears only later.';
     return [...groupBy(alike, ({ node, firewall }) => JSON.stringify([node.role, firewall])).values()].map((same) => ({
       finding: { ...byRule('firewall-closes-port'), message, hint, node: same[0].node.name, ...(where && { where }) },
       ports: same.map(({ one }) => one),
