@@ -1,6 +1,8 @@
 import { expect, test } from 'vitest';
 import { loadSound, spoiled } from '../../test/support/cluster-file.ts';
+import type { LiveAddon } from './live-addon.ts';
 import { recipesOf } from './recipes.ts';
+import { buildChartRequest, releaseChanges } from './release-changes.ts';
 
 async function valuesOf(network: string): Promise<unknown> {
   const [recipe] = recipesOf(await loadSound(spoiled(['  vip:', `${network}\n  vip:`])));
@@ -42,4 +44,26 @@ test.each([
 ])('the agent gets SYSLOG only if chart %s grants it: %s', async (version, isGranted) => {
   const [recipe] = recipesOf(await loadSound(spoiled(['  vip:', '  cni: cilium\n  vip:'])));
   expect(JSON.stringify(recipe?.sourceFor?.(version).values).includes('SYSLOG')).toBe(isGranted);
+});
+
+const IPV6 = ['fd00:10:244::/56'];
+const IPV6_TUNNEL = { underlayProtocol: 'ipv6' };
+
+test.each([
+  ['a new IPv6-only cluster', { pods: IPV6, version: '1.19.6', running: undefined }, 'ipv6'],
+  ['a new IPv6-only cluster with 1.20', { pods: IPV6, version: '1.20.0', running: undefined }, undefined],
+  ['a new dual-stack cluster', { pods: ['10.244.0.0/16', ...IPV6], version: '1.19.6', running: undefined }, undefined],
+  ['a release without the value', { pods: IPV6, version: '1.19.6', running: {} }, undefined],
+  ['a release with the value', { pods: IPV6, version: '1.19.6', running: IPV6_TUNNEL }, 'ipv6'],
+  ['a release with the value at 1.20', { pods: IPV6, version: '1.20.0', running: IPV6_TUNNEL }, 'ipv6'],
+])('`underlayProtocol` of %s', async (_, { pods, version, running }, expected) => {
+  const sound = await loadSound(spoiled(['  vip:', `  cni: { cilium: { version: "${version}" } }\n  vip:`]));
+  const [recipe] = recipesOf({ ...sound, network: { ...sound.network, pods } });
+  if (recipe?.source.kind !== 'chart') throw new Error('the file has no chart');
+  const release = running && { name: 'cilium', status: 'deployed', values: { ...recipe.source.values, ...running } };
+  const otherOwner = running && { kind: 'helm' };
+  const addon = { release, latest: release, otherOwner } as unknown as LiveAddon;
+
+  expect(buildChartRequest(recipe, addon)?.values['underlayProtocol']).toBe(expected);
+  expect(releaseChanges(recipe, addon)).toEqual(running ? [] : ['create the Helm release cilium']);
 });

@@ -1,5 +1,5 @@
 /** Cilium on Talos: the values that Talos needs. Values in the cluster file override them. */
-import { isAtLeastMinor } from '../catalog/version.ts';
+import { isAtLeastMinor, tryParseVersion } from '../catalog/version.ts';
 import { fieldsOf, type Fields } from '../base/record.ts';
 import { isPath, locateChart } from '../spec/chart-mirror.ts';
 import { valueNeedingBpfRouting } from '../spec/cilium-routing.ts';
@@ -28,10 +28,18 @@ const NO_GATEWAY_CLASS =
 /** With eBPF host routing, CoreDNS does not reach the resolver that Talos has on each node. */
 const LEGACY_ROUTING = { bpf: { hostLegacyRouting: true } };
 
+/** Before 1.20, the tunnel stays on IPv4 even if IPv4 is off. */
+const IPV6_TUNNEL: NonNullable<Recipe['firstValues']> = {
+  values: { underlayProtocol: 'ipv6' },
+  isFor: (version) => tryParseVersion(version) !== undefined && !isAtLeastMinor(version, '1.20'),
+};
+
 export function ciliumRecipe(cluster: Cluster, { version, values = {}, mirror }: CniWants): Recipe {
   const { kubeProxy, forwardsDnsToHost = true } = cluster.network;
   const routesByBpf = !kubeProxy && fieldsOf(values['bpf'])['masquerade'] === true;
   const allowsLegacy = routesByBpf && valueNeedingBpfRouting(values) === undefined;
+  const isIpv6Only =
+    cluster.network.pods.every((range) => range.includes(':')) && fieldsOf(values['ipv4'])['enabled'] !== true;
   const sourceWith = (capabilities: readonly string[], isLegacy = allowsLegacy && forwardsDnsToHost): ChartSource => ({
     kind: 'chart',
     ...locateChart({ chart: 'cilium', repository: 'https://helm.cilium.io' }, mirror),
@@ -49,6 +57,7 @@ export function ciliumRecipe(cluster: Cluster, { version, values = {}, mirror }:
     source: sourceWith(AGENT_CAPABILITIES),
     ...(routesByBpf && { digestedSource: sourceWith(AGENT_CAPABILITIES, true) }),
     ...(allowsLegacy && { keptValues: LEGACY_ROUTING }),
+    ...(isIpv6Only && { firstValues: IPV6_TUNNEL }),
     // Charts before 1.19 do not grant SYSLOG.
     sourceFor: (chart) => sourceWith([...AGENT_CAPABILITIES, ...(/^v?1\.1[0-8]\b/.test(chart) ? [] : ['SYSLOG'])]),
     ...(fieldsOf(values['gatewayAPI'])['enabled'] === true && {

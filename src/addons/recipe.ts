@@ -28,6 +28,8 @@ export interface Recipe {
   readonly digestedSource?: ChartSource;
   /** Values that a running release keeps if it has them, since dropping them would restart its pods for nothing. `source` overrides them. */
   readonly keptValues?: Fields;
+  /** Values that only a first install gets, at the versions that need them, and then keeps. Excluded from the digest. `source` overrides them. */
+  readonly firstValues?: { readonly values: Fields; isFor(version: string): boolean };
   /** Optional kinds that the chart uses, as `group/version/Kind`, each with the warning shown if the cluster lacks it. */
   readonly usesKinds?: Readonly<Record<string, string>>;
   /** The field manager of the add-on's operator, which writes defaults into Ichor's objects. */

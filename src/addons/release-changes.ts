@@ -22,19 +22,24 @@ export function isOtherVersion(one = '', other = ''): boolean {
 }
 
 /** The chart, version and release to install. Undefined for plain manifests. An adopted release of the same chart keeps its name. */
-export function buildChartRequest(recipe: Recipe, { release, version: running }: LiveAddon): ChartRequest | undefined {
+export function buildChartRequest(recipe: Recipe, addon: LiveAddon): ChartRequest | undefined {
+  const { release, version: running, otherOwner } = addon;
   if (recipe.source.kind !== 'chart' || !installsRelease(recipe)) return undefined;
   const version = wantedVersion(recipe, running);
   const source = (version === undefined ? undefined : recipe.sourceFor?.(version)) ?? recipe.source;
   const isSameChart =
     release !== undefined && (recipe.name === 'cni' || release.chart === source.chart.split('/').at(-1));
-  const values = withKeptValues(source.values, recipe, release?.values);
+  const { firstValues } = recipe;
+  const isFirst = release === undefined && otherOwner === undefined && firstValues?.isFor(version ?? '') === true;
+  const values = withKeptValues(source.values, recipe, isFirst ? firstValues.values : release?.values);
   return { ...source, values, version, ...(isSameChart && { release: release.name, namespace: release.namespace }) };
 }
 
-function withKeptValues(values: Fields, { keptValues }: Recipe, running: Fields = {}): Fields {
-  if (keptValues === undefined) return values;
-  return isDeepStrictEqual(merge(running, keptValues), running) ? merge(keptValues, values) : values;
+function withKeptValues(values: Fields, { keptValues, firstValues }: Recipe, running: Fields = {}): Fields {
+  let all = values;
+  for (const kept of [keptValues, firstValues?.values])
+    if (kept !== undefined && isDeepStrictEqual(merge(running, kept), running)) all = merge(kept, all);
+  return all;
 }
 
 /** Differences between the release and the recipe that require a Helm run, apart from the version. */
