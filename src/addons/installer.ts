@@ -27,7 +27,7 @@ import type { AddonSources } from './sources.ts';
 import { isSyncObject, syncNow } from './sync-now.ts';
 import type { Report } from '../base/report.ts';
 import { withChartLogins } from './helm/login.ts';
-import { map, objects as objectsIn, text as textIn } from '../kubernetes/objects.ts';
+import { agentImagesIn } from './agent-images.ts';
 import { GitItems } from './chain/git-items.ts';
 
 export interface AddonCall {
@@ -87,17 +87,13 @@ export class AddonInstaller {
     }
   }
 
-  /** The images of the add-on's DaemonSets, without those that only a pod's own credentials can pull. */
+  /** The images that the add-on's agents need, and that its running workloads do not have. */
   async agentImages(recipe: Recipe, call: AddonCall): Promise<readonly string[]> {
     const run = await this.#prepareHelm(call);
-    const rendered = await this.#render(recipe, await this.#read(recipe.name, recipe, call), run);
-    const images = rendered.objects
-      .filter(({ kind }) => kind === 'DaemonSet')
-      .map((set) => map(map(map(set, 'spec'), 'template'), 'spec'))
-      .filter((pod) => objectsIn(pod['imagePullSecrets']).length === 0)
-      .flatMap((pod) => [...objectsIn(pod['initContainers']), ...objectsIn(pod['containers'])])
-      .flatMap((container) => textIn(container, 'image') ?? []);
-    return [...new Set(images)];
+    const addon = await this.#read(recipe.name, recipe, call);
+    const running = agentImagesIn(addon.released.flatMap(({ live }) => live ?? []));
+    const { objects } = await this.#render(recipe, addon, run);
+    return agentImagesIn(objects).filter((image) => !running.includes(image));
   }
 
   /** Removes Ichor's ownership marks from objects that have a new owner, and returns their count. */

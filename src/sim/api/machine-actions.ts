@@ -23,6 +23,7 @@ import { readConfig } from '../machine/config.ts';
 import { presentDisks } from '../machine/disk-selector.ts';
 import { bootstrap } from '../machine/etcd.ts';
 import { imageOf, pullError } from '../machine/install.ts';
+import { pullProblem } from '../machine/pull-problem.ts';
 import { storePulledImage } from '../machine/reconcile.ts';
 import { startSequence } from '../machine/sequences.ts';
 import { setHealth, setService } from '../machine/services.ts';
@@ -316,6 +317,8 @@ export async function pullImage(
   const cri = call.view().run.services['cri'];
   if (cri?.state !== 'Running' || cri.healthy !== true) return hang(call.signal);
   await sleep(call.simulation.clock, call.simulation.latencies.imagePull, call.signal);
+  const problem = pullProblem(reference, call.view().machine.missingImages, []);
+  if (problem !== undefined) throw refusal(problem);
   await cacheImageContent(call, reference);
   const pulled = call.simulation.pull(reference);
   if (pulled.kind === 'missing') {

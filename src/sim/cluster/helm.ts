@@ -33,7 +33,7 @@ export function helmOutput(args: Args, values: Tree): string {
   const manifest = [
     args.includes('--include-crds') ? chainCrds(role) : '',
     role === undefined
-      ? standInManifests(release, namespace, values)
+      ? standInManifests(release, namespace, values, flag(args, 'version')?.replaceAll(/[^\w.]/g, ''))
       : chainStandIn({ role, release, chart, namespace, values }),
     verb === 'template' && CILIUM_CHART.test(chart) ? customObjects(customKinds(values), release) : '',
   ].join('');

@@ -6,7 +6,7 @@ import { stringify } from 'yaml';
 import { listAt, textAt, treeAt, type Tree } from '../machine/tree.ts';
 
 /** Returns the stand-in manifests for an add-on, given its release name (such as `cilium`) or its manifest URL. */
-export function standInManifests(releaseOrUrl: string, namespace: string, values: Tree = {}): string {
+export function standInManifests(releaseOrUrl: string, namespace: string, values: Tree = {}, version = ''): string {
   if (releaseOrUrl.includes('tigera-operator')) return documents(calico());
   if (releaseOrUrl === 'argocd')
     return documents([
@@ -14,7 +14,7 @@ export function standInManifests(releaseOrUrl: string, namespace: string, values
       controller('argocd', 'application-controller', namespace),
     ]);
   if (releaseOrUrl.includes('fluxcd')) return documents(flux());
-  if (releaseOrUrl === 'cilium') return documents(cilium(namespace, values));
+  if (releaseOrUrl === 'cilium') return documents(cilium(namespace, values, version));
   const feature = Object.entries(FEATURES).find(([word]) => releaseOrUrl.includes(word));
   if (feature !== undefined) return documents(feature[1](namespace, values));
   const name = /([a-z0-9-]+)(?:\.ya?ml)?$/.exec(releaseOrUrl)?.[1] ?? 'agent';
@@ -198,16 +198,21 @@ function daemonSet(name: string, namespace: string, spec: object = {}): unknown 
   };
 }
 
-/** The Cilium stand-in. As in the real chart, changing a value updates the ConfigMap but does not restart the agents. */
-function cilium(namespace: string, values: Tree): readonly unknown[] {
+/** The Cilium stand-in. As in the real chart, a new value changes only the ConfigMap, and a new version changes the agents' image. */
+function cilium(namespace: string, values: Tree, version: string): readonly unknown[] {
   const metadata = { name: 'cilium-config', namespace };
   const data = Object.fromEntries(Object.entries(values).map(([key, value]) => [key, JSON.stringify(value)]));
   const volume = { name: 'config', configMap: { name: metadata.name } };
-  return [{ apiVersion: 'v1', kind: 'ConfigMap', metadata, data }, agent('cilium', namespace, [volume])];
+  const containers = [{ name: 'agent', image: `example.org/cilium:simulated${version}` }];
+  return [
+    { apiVersion: 'v1', kind: 'ConfigMap', metadata, data },
+    agent('cilium', namespace, [volume], { containers }),
+  ];
 }
 
-function agent(name: string, namespace: string, volumes: readonly Tree[] = []): unknown {
+function agent(name: string, namespace: string, volumes: readonly Tree[] = [], more: Tree = {}): unknown {
   return daemonSet(name, namespace, {
+    ...more,
     hostNetwork: true,
     tolerations: [{ operator: 'Exists' }],
     volumes: [{ name: 'cni', hostPath: { path: '/etc/cni/net.d' } }, ...volumes],

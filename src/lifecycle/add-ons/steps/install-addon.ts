@@ -8,6 +8,7 @@ import { recipeFromGit } from '../../../addons/recipes.ts';
 import { IchorError, messageOf } from '../../../base/errors.ts';
 import { foreignText, type AddonOutcome } from '../../../kubernetes/addons/apply.ts';
 import { writeInventory, FROM_GIT } from '../../../kubernetes/addons/inventory.ts';
+import { pullAgentImages } from '../cilium-update.ts';
 import { findUnmetPrerequisite, runsAlready } from '../feature-gate.ts';
 import { readNodeFile } from '../node-file.ts';
 import { missingLinks } from '../pinned-links.ts';
@@ -107,7 +108,7 @@ export const installAddon = defineStep<InstallStep>({
     return {
       change: args.isUpdate === true ? 'change' : 'add',
       goal: text,
-      does: [text],
+      does: args.product === 'cilium' && args.to !== undefined ? ['pull the new images', text] : [text],
       settings: args.changes?.map((change) => `${args.title}: ${change}`),
       next: (args.isUpdate !== true && args.next) || undefined,
     };
@@ -216,6 +217,10 @@ async function run({ args }: InstallStep, context: StepContext): Promise<ActionO
     const inventory = { title: recipe.title, digest: args.digest, objects: [] };
     await writeInventory(session.objects, recipe.name, inventory, { signal });
     return { kind: 'accepted' };
+  }
+  if (args.product === 'cilium' && args.isUpdate && needsUpdate(args, state)) {
+    const pulled = await pullAgentImages(await addons.agentImages(recipe, call), context);
+    if (pulled.kind === 'retry') return pulled;
   }
   const order = {
     recipeDigest: args.digest,
