@@ -22,9 +22,6 @@ const AGENT_CAPABILITIES = [
   'SETUID',
 ];
 
-const NO_GATEWAY_CLASS =
-  'the cluster lacks the Gateway API CRDs, so Cilium gets no GatewayClass: install them, and keep the GatewayClass `cilium` beside your Gateways';
-
 /** With eBPF host routing, CoreDNS does not reach the resolver that Talos has on each node. */
 const LEGACY_ROUTING = { bpf: { hostLegacyRouting: true } };
 
@@ -60,9 +57,6 @@ export function ciliumRecipe(cluster: Cluster, { version, values = {}, mirror }:
     ...(isIpv6Only && { firstValues: IPV6_TUNNEL }),
     // Charts before 1.19 do not grant SYSLOG.
     sourceFor: (chart) => sourceWith([...AGENT_CAPABILITIES, ...(/^v?1\.1[0-8]\b/.test(chart) ? [] : ['SYSLOG'])]),
-    ...(fieldsOf(values['gatewayAPI'])['enabled'] === true && {
-      usesKinds: { 'gateway.networking.k8s.io/v1/GatewayClass': NO_GATEWAY_CLASS },
-    }),
     objects: [],
   };
 }

@@ -1,6 +1,7 @@
 /** Applies the smallest change that an add-on needs: Helm runs only if the release differs, and a new token downloads no manifest. */
 import { IchorError } from '../base/errors.ts';
 import { optional } from '../base/record.ts';
+import { tryParseVersion } from '../catalog/version.ts';
 import { writeAppliedManifests } from '../kubernetes/addons/applied-manifests.ts';
 import { applyAddon, type Addon, type AddonOutcome } from '../kubernetes/addons/apply.ts';
 import { KindResolver } from '../kubernetes/addons/kinds.ts';
@@ -8,7 +9,8 @@ import { objectKey, referenceOf, isCrd, definedApis } from '../kubernetes/addons
 import { baselineOf } from '../kubernetes/addons/stale-pods.ts';
 import type { Manifest, LiveObject } from '../kubernetes/port.ts';
 import { RECORD_FIELDS } from '../kubernetes/records.ts';
-import { isLocalChart, type ChartRequest, type ChartPreview } from './helm/commands.ts';
+import { NO_GATEWAY_API, oldCrdsText, readGatewayApi, usesGatewayApi } from './cilium-gateway.ts';
+import { chartVersion, isLocalChart, type ChartRequest, type ChartPreview } from './helm/commands.ts';
 import { removeRecords, storageOf } from './helm/records.ts';
 import { restoreObjects, uninstallRelease, upgradeRelease, type HelmRun, ensureNamespace } from './helm/release.ts';
 import { findReleaseObjects, isOwnObject, type AddonObject, type LiveAddon } from './live-addon.ts';
@@ -181,8 +183,7 @@ function chartRequestDigest({ chart, version, values }: ChartRequest, { recipe, 
 async function prepareUpgrade(chartRequest: ChartRequest, run: Installation): Promise<Core> {
   const { recipe, addon, adopts } = run;
   const preview = await run.render();
-  for (const [kind, warning] of Object.entries(recipe.usesKinds ?? {}))
-    if (!preview.servedApis.includes(kind)) run.report(warning);
+  if (usesGatewayApi(recipe)) await checkGatewayApi(chartRequest, run);
   const objects = await findLiveObjects(preview.objects, run, chartRequest.namespace);
   if (!adopts) refuseForeignObjects(addon, objects, { name: chartRequest.release, namespace: chartRequest.namespace });
   if (!adopts && !run.overwrites) refuseEdits(addon, objects);
@@ -209,6 +210,18 @@ async function prepareUpgrade(chartRequest: ChartRequest, run: Installation): Pr
       await upgradeRelease(upgrade, run);
     },
   };
+}
+
+async function checkGatewayApi(chartRequest: ChartRequest, run: Installation): Promise<void> {
+  const { helm, session, signal, addon } = run;
+  const isExact = tryParseVersion(chartRequest.version ?? '') !== undefined;
+  const version = (isExact ? chartRequest.version : await chartVersion(helm, chartRequest, session, signal)) ?? '';
+  const { hasCrds, missing, newlyMissing } = await readGatewayApi(session.objects, addon, version, signal);
+  if (!hasCrds) return run.report(NO_GATEWAY_API);
+  if (missing.length === 0) return;
+  const { message, hint } = oldCrdsText(version, missing);
+  if (newlyMissing.length > 0) throw new IchorError('refused', message, { hint: `Cilium was not changed. ${hint}` });
+  run.report(`${message}. Update them, and restart the Deployment cilium-operator`, 'notice');
 }
 
 async function prepareRepair(run: Installation): Promise<Core> {

@@ -12,6 +12,7 @@ import { listWorkloads, type AddonPreview } from '../kubernetes/addons/observe.t
 import { removeAddon, type RemovalOutcome, type AddonRemovalOptions } from '../kubernetes/addons/remove.ts';
 import { baselineOf, hasNewConfig, rollsOutAutomatically } from '../kubernetes/addons/stale-pods.ts';
 import type { KubernetesSession } from '../kubernetes/port.ts';
+import { acceptedClasses, readGatewayApi, usesGatewayApi } from './cilium-gateway.ts';
 import { chartVersion, isLocalChart, previewChart, type ChartPreview } from './helm/commands.ts';
 import { createPodHelm, removeHelmPod, type ReadNodeFile, type FindEgress } from './helm/pod.ts';
 import { type Helm, withRetriedDownloads } from './helm/port.ts';
@@ -59,6 +60,20 @@ export class AddonInstaller {
 
   /** Previews a change to the add-on. A preview is read-only, so it never falls back to a Helm pod. */
   async preview(
+    recipe: Recipe,
+    addon: LiveAddon,
+    session: KubernetesSession,
+    parent: AbortSignal,
+  ): Promise<AddonPreview> {
+    const preview = await this.#dryRun(recipe, addon, session, parent);
+    if (!usesGatewayApi(recipe)) return preview;
+    const version = preview.version ?? wantedVersion(recipe, addon.version);
+    const { newlyMissing } = await readGatewayApi(session.objects, addon, version, parent);
+    const gatewayClasses = await acceptedClasses(session.objects, parent, recipe);
+    return { ...preview, gatewayApi: { missingKinds: newlyMissing, gatewayClasses } };
+  }
+
+  async #dryRun(
     recipe: Recipe,
     addon: LiveAddon,
     session: KubernetesSession,
@@ -198,7 +213,6 @@ export class AddonInstaller {
       (source.kind === 'files'
         ? {
             crds: [],
-            servedApis: [],
             objects: await readPlainManifests(source, version, { sources: this.sources, session, signal }),
           }
         : await previewChart(helm, chartRequest ?? { ...source, version }, session, signal));

@@ -30,8 +30,6 @@ export interface Recipe {
   readonly keptValues?: Fields;
   /** Values that only a first install gets, at the versions that need them, and then keeps. Excluded from the digest. `source` overrides them. */
   readonly firstValues?: { readonly values: Fields; isFor(version: string): boolean };
-  /** Optional kinds that the chart uses, as `group/version/Kind`, each with the warning shown if the cluster lacks it. */
-  readonly usesKinds?: Readonly<Record<string, string>>;
   /** The field manager of the add-on's operator, which writes defaults into Ichor's objects. */
   readonly defaultedBy?: string;
   /** Digests of the local files that `source` refers to. */

@@ -14,7 +14,6 @@ export interface ChartPreview {
   /** The chart's `crds/` folder, which Helm never upgrades. */
   readonly crds: readonly Manifest[];
   readonly objects: readonly Manifest[];
-  readonly servedApis: readonly string[];
 }
 
 const HOOK_TIMEOUT = '--timeout=10m';
@@ -72,7 +71,7 @@ export async function renderChart(
   const all = await render('--include-crds');
   const hasCrds = all.some(({ kind }) => kind === 'CustomResourceDefinition');
   const objects = hasCrds ? await render() : all;
-  return { crds: all.slice(0, all.length - objects.length), objects, servedApis: apis };
+  return { crds: all.slice(0, all.length - objects.length), objects };
 }
 
 /** The version in the `Chart.yaml` that Helm would use. */

@@ -70,6 +70,13 @@ export interface AddonPreview {
   readonly immutable: readonly ImmutableChange[];
   /** The resolved chart version, if the cluster file names a folder or a range. */
   readonly version?: string;
+  /** Present for a Cilium with Gateway API on. */
+  readonly gatewayApi?: {
+    /** The kinds that the update newly needs and the cluster does not serve, as `version/Kind`. */
+    readonly missingKinds: readonly string[];
+    /** The GatewayClasses that Cilium has accepted. */
+    readonly gatewayClasses: readonly string[];
+  };
   /** Why the change could not be checked. */
   readonly failure?: string;
 }

@@ -6,6 +6,7 @@ import type { AddonPreview, ForeignAddon } from '../../kubernetes/addons/observe
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { AddonState, WantedAddon } from './addon-state.ts';
+import { newMinorFindings } from './cilium-update.ts';
 
 /** Reports known or possible differences from the file that the plan leaves unresolved. */
 export function unresolvedAddonFindings(
@@ -70,12 +71,14 @@ export function updateFindings(
         hint: `Set \`version\` to the newest ${next} release and run \`ichor apply\`. Then go on to the next minor.`,
       },
     ];
+  const notes = newMinorFindings(product, change);
   if (preview?.failure === undefined)
-    return (preview?.immutable ?? []).map((one) => ({
-      ...byRule('addon-immutable'),
-      ...immutableText(one),
-    }));
+    return [
+      ...notes,
+      ...(preview?.immutable ?? []).map((one) => ({ ...byRule('addon-immutable'), ...immutableText(one) })),
+    ];
   return [
+    ...notes,
     {
       ...byRule('addon-not-compared'),
       message: `the change of ${title} was not checked for immutable fields: ${preview.failure}`,

@@ -1,8 +1,68 @@
 /** What Cilium's upgrade guide asks for around an update. */
+import { acceptedClasses, oldCrdsText, upgradeGuideOf } from '../../addons/cilium-gateway.ts';
+import { isDowngrade, type VersionChange } from '../../addons/upgrade-path.ts';
+import { IchorError } from '../../base/errors.ts';
+import { sleep } from '../../base/system.ts';
+import { minorOf } from '../../catalog/version.ts';
+import type { AddonPreview } from '../../kubernetes/addons/observe.ts';
+import type { ObjectServer } from '../../kubernetes/port.ts';
 import { isNotReady, registeredNode } from '../../observe/facts/kubernetes-nodes.ts';
+import type { Observation } from '../../observe/facts/observation.ts';
+import { byRule } from '../../reference/rules/rules.ts';
+import type { Finding } from '../../spec/finding.ts';
 import { changeNode } from '../core/step/change-node.ts';
 import { pullImage } from '../core/step/pull-image.ts';
 import type { ActionOutcome, StepContext } from '../core/step/step-context.ts';
+import type { Obstacle } from '../core/step/step-kind.ts';
+import { addonState } from './addon-state.ts';
+
+/** A new operator first waits for the old one's lease. */
+const ACCEPTANCE = { tries: 24, pauseMs: 5_000 };
+
+export function newMinorFindings(product: string, change: VersionChange | undefined): readonly Finding[] {
+  if (product !== 'cilium' || change === undefined || isDowngrade(change)) return [];
+  const [from, to] = [minorOf(change.from), minorOf(change.to)];
+  if (from === to) return [];
+  return [
+    {
+      ...byRule('addon-upgrade-notes'),
+      message: `Cilium ${to} may need other values or policies: read its upgrade notes at ${upgradeGuideOf(change.to)}`,
+      hint: `To keep the old defaults, set the value \`upgradeCompatibility\` to the minor that was first installed, such as "${from}".`,
+    },
+  ];
+}
+
+/** Undefined unless a change of a Cilium with Gateway API is pending. */
+export function gatewayApiIn(observation: Observation): AddonPreview['gatewayApi'] {
+  const { installed, foreign } = addonState('cni', observation);
+  return (foreign ?? installed)?.preview?.gatewayApi;
+}
+
+/** `to` is absent if the version stays. */
+export function oldCrdObstacles(to: string | undefined, observation: Observation): readonly Obstacle[] {
+  const { installed, foreign } = addonState('cni', observation);
+  const version = to ?? (foreign ?? installed)?.version;
+  const { missingKinds = [] } = gatewayApiIn(observation) ?? {};
+  return version === undefined || missingKinds.length === 0 ? [] : [oldCrdsText(version, missingKinds)];
+}
+
+/** Rejects unless Cilium accepts each of these GatewayClasses within two minutes. */
+export async function requireAccepted(
+  names: readonly string[],
+  server: ObjectServer,
+  { clock, signal }: StepContext,
+): Promise<void> {
+  for (let tries = 1; ; tries++) {
+    const accepted = await acceptedClasses(server, signal);
+    const lost = names.find((name) => !accepted.includes(name));
+    if (lost === undefined) return;
+    if (tries === ACCEPTANCE.tries)
+      throw new IchorError('failed', `Cilium no longer accepts the GatewayClass ${lost} since its update`, {
+        hint: `\`kubectl describe gatewayclass ${lost}\` and the log of cilium-operator say why. Fix that and restart the operator, or undo the update. The next run does not check this again.`,
+      });
+    await sleep(clock, ACCEPTANCE.pauseMs, signal);
+  }
+}
 
 /**
  * Pulls the images on the cluster's nodes, since the chart stops several agents at once. A node that is down holds nothing up: the update

@@ -34,6 +34,11 @@ export const RUNNING_ADDON_RULES = {
     'Cilium or Longhorn would skip a minor version.',
     'Apply one minor version after another.',
   ],
+  'addon-upgrade-notes': [
+    'notice',
+    'Cilium moves to a new minor version, which may change defaults and remove values.',
+    'Read its upgrade notes, and set `upgradeCompatibility` to keep the old defaults.',
+  ],
   'leftover-addon': [
     'warning or notice',
     'The cluster has an add-on that is no longer in the cluster file.',

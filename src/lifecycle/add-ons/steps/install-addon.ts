@@ -8,7 +8,7 @@ import { recipeFromGit } from '../../../addons/recipes.ts';
 import { IchorError, messageOf } from '../../../base/errors.ts';
 import { foreignText, type AddonOutcome } from '../../../kubernetes/addons/apply.ts';
 import { writeInventory, FROM_GIT } from '../../../kubernetes/addons/inventory.ts';
-import { pullAgentImages } from '../cilium-update.ts';
+import { oldCrdObstacles, pullAgentImages } from '../cilium-update.ts';
 import { findUnmetPrerequisite, runsAlready } from '../feature-gate.ts';
 import { readNodeFile } from '../node-file.ts';
 import { missingLinks } from '../pinned-links.ts';
@@ -288,13 +288,17 @@ function withoutInterface(title: string, missing: string): Required<Pick<Obstacl
   };
 }
 
-/** Finds a missing link that the file's values for the CNI name. A plan that also changes a node may create that link. */
-async function obstacles({ args }: InstallStep, context: ObstacleContext): Promise<readonly Obstacle[]> {
+/** Finds a link or CRDs that the CNI needs and the cluster lacks, unless another step of the plan may create them. */
+async function obstacles({ args, waitsFor }: InstallStep, context: ObstacleContext): Promise<readonly Obstacle[]> {
   if (args.addon !== 'cni' || args.isApplied || args.isOnce || args.isUnseen) return [];
-  if (context.steps.some((step) => step.node !== undefined && !onlyWaits(step))) return [];
   if (!args.adopts && !needsWrite(args, addonState(args.addon, context.observation))) return [];
-  const missing = await missingLinks(context);
-  return missing === undefined ? [] : [withoutInterface(args.title, missing)];
+  const acting = context.steps.filter((step) => !onlyWaits(step));
+  const mayBringCrds = acting.some(({ id, kind }) => waitsFor.includes(id) || kind.endsWith('-manifests'));
+  const missing = acting.some(({ node }) => node !== undefined) ? undefined : await missingLinks(context);
+  return [
+    ...(missing === undefined ? [] : [withoutInterface(args.title, missing)]),
+    ...(mayBringCrds ? [] : oldCrdObstacles(args.to, context.observation)),
+  ];
 }
 
 export function addonCall(context: StepContext, session: KubernetesSession): AddonCall {

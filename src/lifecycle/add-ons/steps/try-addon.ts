@@ -12,9 +12,17 @@ import { ESTIMATES_MS } from '../../core/step/estimates.ts';
 import { defineStep, done, due, GO, pending, wait, type Admission, type Judgement } from '../../core/step/step-kind.ts';
 import type { ClusterStep, Texts } from '../../core/step/step.ts';
 import { wantedRecipes } from '../addon-state.ts';
+import { gatewayApiIn, requireAccepted } from '../cilium-update.ts';
 import { testPodNetwork } from '../pod-network.ts';
 
-type TryStep = ClusterStep<{ addon: string; title: string; what: string; nodes: Texts }>;
+type TryStep = ClusterStep<{
+  addon: string;
+  title: string;
+  what: string;
+  nodes: Texts;
+  /** Cilium had accepted these before its update, and must still do so. */
+  gatewayClasses?: Texts;
+}>;
 
 export const tryAddon = defineStep<TryStep>({
   kind: 'try-addon',
@@ -74,6 +82,7 @@ async function run(step: TryStep, context: StepContext): Promise<ActionOutcome> 
     throw new IchorError('failed', `${step.args.title} is running, but failed its test: ${outcome.why}`, {
       hint: HINTS[step.args.addon] ?? `\`kubectl get events -A\` shows details. The next run repeats the test.`,
     });
+  if (step.args.gatewayClasses !== undefined) await requireAccepted(step.args.gatewayClasses, session.objects, context);
   const inventory = await readInventory(session.objects, step.args.addon, { signal });
   if (inventory === undefined) return { kind: 'retry', why: `${step.args.title} to be installed` };
   await writeInventory(session.objects, step.args.addon, { ...inventory, proved: nodes }, { signal });
@@ -112,7 +121,8 @@ export function planAddonTest(draft: Draft, { name, title, proof, needsNoNetwork
   const eligible = proof.nodes?.filter((node) => !isHeldBack(draft, name, node));
   if (eligible?.length === 0 && proof.nodes?.length !== 0) return;
   const nodes = (eligible ?? []).map((node) => registeredNode(node, observation)?.name ?? node);
-  const args = { addon: name, title, what: proof.what, nodes };
+  const { gatewayClasses = [] } = (name === 'cni' && isNew && gatewayApiIn(observation)) || {};
+  const args = { addon: name, title, what: proof.what, nodes, ...(gatewayClasses.length > 0 && { gatewayClasses }) };
   const untried = untestedNodes({ args }, observation);
   if (!isNew && (!isInstalled || (installs.length === 0 && untried.length === 0))) return;
   tryAddon.add(draft, {
