@@ -3,12 +3,14 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { afterAll, expect, test } from 'vitest';
 import { addonsOfSimulation } from '../../src/app/runs/addon-sources.ts';
 import { jsonValue } from '../../src/cli/output.ts';
+import { readManifests } from '../../src/kubernetes/addons/manifests.ts';
 import { workerTaints } from '../../src/observe/facts/node-keys.ts';
 import { toPublished } from '../../src/observe/inventory/published.ts';
 import { generateIdentity } from '../../src/secrets/age.ts';
 import { CommandFolder, silentContext } from '../support/cli-in-process.ts';
 import { loadSound } from '../support/cluster-file.ts';
 import { operatorWorld } from '../support/example-world.ts';
+import { homeOps } from '../support/home-ops.ts';
 import { probed } from '../support/probed.ts';
 
 const SPEC = `
@@ -117,3 +119,15 @@ test('simulated machines get the manifest and the saved Secrets, and an offline 
     probed(['install-addon/cni', 'try-addon/cni']),
   );
 }, 600_000);
+
+test('without the key, a simulation gets a SOPS Secret whose name is in the clear, with sample values', async () => {
+  const { files } = await homeOps('hunter2');
+  writeFileSync(folder.path('login.sops.yaml'), files['bootstrap/git-login.sops.yaml'] ?? '');
+  const { context } = silentContext(folder.path());
+  const cluster = await loadSound({ 'cluster.yaml': SPEC, 'cni.yaml': CNI });
+  const { readFile } = addonsOfSimulation(context, cluster, folder.path('world.json'));
+
+  expect(readManifests(await readFile('login.sops.yaml', context.signal), '')).toMatchObject([
+    { kind: 'Secret', metadata: { name: 'git-login' }, data: { password: Buffer.from('sample').toString('base64') } },
+  ]);
+});

@@ -98,9 +98,9 @@ export function addonSources(
 
 /**
  * Add-on sources for a simulation. Downloads nothing, but reads local manifests, saved Secrets and checkouts. Encrypted Secrets get sample
- * values. `simulated` is the world file.
+ * values, so they need no key if their names are in the clear. `simulated` is the world file.
  */
-export function addonsOfSimulation(host: Host, cluster: Cluster, simulated: string): AddonSources {
+export function addonsOfSimulation(host: Host, cluster: Cluster, simulated: string, decrypts = true): AddonSources {
   const real = addonSources(host, cluster);
   // Ichor writes the simulation's saved Secrets outside the checkout, so confinement does not apply to them.
   const { confinement: _, ...unconfined } = host;
@@ -120,10 +120,13 @@ export function addonsOfSimulation(host: Host, cluster: Cluster, simulated: stri
       if (host.confinement !== undefined) refuseFinding(manifestLocationFinding(host.confinement, place));
       const text = readTextFile(resolve(host.cwd, place), place);
       if (!isSopsText(text)) return listOf(withOperators(readManifests(text, place)));
+      if (!decrypts) return listOf(lockedSecretsIn(text));
       const opened = await real.readFile(place, signal).catch((reason: unknown) => {
-        if (!leftOut.has(place)) host.say(`${place} is left out of the simulation: ${messageOf(reason)}`);
+        const secrets = lockedSecretsIn(text);
+        const fate = secrets.length === 0 ? 'is left out of the simulation' : 'is simulated without being decrypted';
+        if (!leftOut.has(place)) host.say(`${place} ${fate}: ${messageOf(reason)}`);
         leftOut.add(place);
-        return '';
+        return listOf(secrets);
       });
       return listOf(withOperators(readManifests(opened, place).map(withSamples)));
     },
@@ -158,6 +161,17 @@ function withSamples(object: Manifest): Manifest {
   if (object.kind !== 'Secret') return object;
   const sample = Buffer.from('sample').toString('base64');
   return { ...object, data: Object.fromEntries(Object.keys(fieldsOf(object['data'])).map((key) => [key, sample])) };
+}
+
+/** The Secrets of a SOPS file, as far as it shows them without its key. */
+function lockedSecretsIn(text: string): readonly Manifest[] {
+  try {
+    return readManifests(text, '')
+      .filter(({ kind, metadata }) => kind === 'Secret' && !JSON.stringify(metadata).includes('ENC['))
+      .map(({ apiVersion, kind, metadata, data }) => withSamples({ apiVersion, kind, metadata, data }));
+  } catch {
+    return [];
+  }
 }
 
 function listOf(items: readonly unknown[]): string {
