@@ -76,6 +76,7 @@ const imported = z.looseObject({
   notes: z.array(z.looseObject({ kind: text, place: text, what: text, reason: text })),
   differences: z.array(z.looseObject({ node: text, document: text, path: text, reason: text })),
   findings,
+  chainFindings: findings.optional(),
   notCompared: text.optional(),
 });
 const madeConfig = z.looseObject({

@@ -1,7 +1,8 @@
 /** What each command prints with `--output json`, in a sentence. The fields come from `cli/output-schemas.ts`. */
 
 const RUN = 'The plan with `--dry-run`. Otherwise the events of the run, one per line.';
-const IMPORT = 'The cluster file, what could not be carried over, and the differences in the machine configs.';
+const IMPORT =
+  'The cluster file, what could not be carried over, what the bootstrap chain lacks, and the differences in the machine configs.';
 
 /** Keyed by command name. Commands in `OPERATION_COMMANDS` need no entry. */
 const OUTPUT_SUMMARIES: Readonly<Record<string, string>> = {

@@ -1,12 +1,15 @@
 /** `import cluster` proposes a chain that leaves the cluster alone, and from which it can be rebuilt. */
+import { resolve } from 'node:path';
 import { expect, test } from 'vitest';
 import { parse, stringify } from 'yaml';
+import { rehearseChain } from '../../src/app/import/chain/check.ts';
 import type { Clone } from '../../src/app/import/chain/clone.ts';
 import { readCheckout } from '../../src/addons/git/repository.ts';
 import type { Fields } from '../../src/base/record.ts';
 import { readManifests } from '../../src/kubernetes/addons/manifests.ts';
 import type { Manifest } from '../../src/kubernetes/port.ts';
 import { operations } from '../../src/lifecycle/subjects.ts';
+import { silentContext } from '../support/cli-in-process.ts';
 import { fileOf } from '../support/cluster-shape.ts';
 import { operatorWorld } from '../support/example-world.ts';
 import { install, object, ofArgoCd, ofFlux, ofHelm, release, secret, workload } from '../support/foreign-addons.ts';
@@ -60,7 +63,11 @@ async function importAndRebuild(file: string, objects: readonly Manifest[], clon
   const made = await importRunning(
     inside,
     {},
-    { readClone: async () => clone, readFile: (path) => clone?.files.get(path) },
+    {
+      readClone: async () => clone,
+      readFile: (path) => clone?.files.get(path),
+      checkChain: (cluster) => rehearseChain(silentContext(resolve('examples/home-ops')).context, cluster),
+    },
   );
   expect(made.findings).toEqual([]);
   const files = { ...GIT, ...Object.fromEntries(made.files ?? []) };
@@ -74,9 +81,12 @@ async function importAndRebuild(file: string, objects: readonly Manifest[], clon
   );
   expect((await world.plan()).plan.steps).toEqual([]);
   const rebuilt = await world.using((opened) => opened.run(operations.rebuildAll(), {}, signal));
-  const lost = made.notes.filter(({ kind }) => kind === 'lost').map(({ what }) => what);
+  const lost = [
+    ...made.notes.filter(({ kind }) => kind === 'lost').map(({ what }) => what),
+    ...(made.chainFindings ?? []).map(({ message }) => message),
+  ];
   // The rebuild stops before the wipe until the user adds the Secret that the report names.
-  const lacksLogin = lost.includes('the Secret git-login');
+  const lacksLogin = lost.some((text) => text.includes('git-login'));
   expect(rebuilt).toMatchObject(lacksLogin ? { exit: 4, message: expect.stringContaining('git-login') } : { exit: 0 });
   return { ...parse(made.text), lost, values: parse(made.files?.get('imported-values/cilium.yaml') ?? '') };
 }
@@ -98,7 +108,7 @@ test('elsewhere, the running HelmReleases give the chain, and the report names t
     values: VALUES,
     gitops: { flux: { repo: REPO, path: PATH } },
     bootstrap: { crds: [{ name: 'prometheus-operator-crds', version: '29.0.0' }], releases: NAMES.slice(1) },
-    lost: expect.arrayContaining(['the Secret git-login']),
+    lost: expect.arrayContaining([expect.stringContaining('git-login')]),
   });
 });
 

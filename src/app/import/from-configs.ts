@@ -44,7 +44,8 @@ import { applyPatches } from '../../talos/patch/patch.ts';
 import type { Schematic } from '../../talos/schematic/schematic.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
 import { addonNotes, withAddons, type RunningAddons } from './addons/addon-keys.ts';
-import { withProposedChain, type ChainInput } from './chain/propose.ts';
+import { withChainFindings, type ChainCheck } from './chain/check.ts';
+import { writeWithChain, type ChainInput } from './chain/propose.ts';
 import { importedImageKeys, pinnedNotes } from './image-keys.ts';
 import { createFormRenderer } from './nearest-form.ts';
 import { checkedFile, CLUSTER_FILE, comparison, type FileCheck, type ImportReport } from './report.ts';
@@ -59,7 +60,7 @@ import { withAddonComments } from './addons/version-comments.ts';
 import { importWithValidKeys } from './valid-keys.ts';
 import { valueAt } from '../../spec/patch-facts.ts';
 
-export interface ImportTools extends Pick<FileCheck, 'verify' | 'readFile'>, Pick<ChainInput, 'readClone'> {
+export interface ImportTools extends Pick<FileCheck, 'verify' | 'readFile'>, Pick<ChainInput, 'readClone'>, ChainCheck {
   readonly random: Random;
   /** True if the cluster file is written to disk instead of printed. Long patches can then go into separate files beside it. */
   readonly writesFiles?: boolean;
@@ -117,7 +118,7 @@ export async function importConfigs(input: ConfigsInput, tools: ImportTools): Pr
   const notes = [...working, images].flatMap((part) => part.notes);
   const { source, paths, encryptedValues: encrypted } = input;
   const options = { secrets: paths.bundle, source, encrypted, imageOf: images.imageOf };
-  return importWithValidKeys(async (asPatches) => {
+  const imported = await importWithValidKeys(async (asPatches) => {
     const made = await draftWithoutConflictingKeys(configs, { ...options, asPatches }, rendering);
     const { cluster, ...report } = await completeDraft(
       made,
@@ -131,6 +132,7 @@ export async function importConfigs(input: ConfigsInput, tools: ImportTools): Pr
       errors: await countErrors(report.findings, cluster, tools),
     };
   });
+  return withChainFindings(imported, tools);
 }
 
 /** `certSANs` and `install` are missing, because no patch is made for them. */
@@ -179,16 +181,20 @@ async function completeDraft(
       ...(input.paths.variables !== undefined && { targetFile: input.paths.variables }),
     },
   );
-  const values = withValuesInFiles(await addonsOf(made, input, tools), tools.readFile);
-  const { draft, variables } = withAddons(referring, values.addons, input.paths.variables);
   const secrets = [
     ...(input.secrets ?? []),
     ...(input.encryptedValues ?? []).flatMap(({ value = '' }) => (value.length > 7 ? [value] : [])),
     ...secretValuesOf(bundle),
     ...secretsOfDocuments(configs.flatMap(({ documents }) => documents.map(({ value }) => value))),
   ];
-  const spec = factorOutSharedValues(draft);
-  const { cluster, ...written } = await writtenFiles(spec, values.files, input, { ...tools, secrets });
+  const chain = chainInputOf(made, input, tools);
+  const { cluster, addons, draft, spec, variables, ...written } = await writeWithChain(chain, async (proposed) => {
+    const values = withValuesInFiles(proposed, tools.readFile);
+    const whole = withAddons(referring, values.addons, input.paths.variables);
+    const factored = factorOutSharedValues(whole.draft);
+    const file = await writtenFiles(factored, values.files, input, { ...tools, secrets });
+    return { ...file, addons: values.addons, draft: whole.draft, spec: factored, variables: whole.variables };
+  });
   const compare = (loaded: Cluster) =>
     withReorderedExtensions(differencesOf(loaded, made.configs, { ...rendering, variables }), schematics);
   return {
@@ -196,7 +202,7 @@ async function completeDraft(
     ...comparison(cluster, compare),
     notes: [
       ...(input.notes ?? []),
-      ...addonNotes(values.addons, cluster),
+      ...addonNotes(addons, cluster),
       ...[made, files].flatMap(({ notes }) => notes),
       ...variableNotes(variables),
       ...manualStepNotes(draft, spec),
@@ -211,14 +217,14 @@ async function completeDraft(
   };
 }
 
-function addonsOf(
+function chainInputOf(
   { draft, configs }: ConfigsDraft,
   { addons }: ConfigsInput,
   { readClone }: ImportTools,
-): Promise<RunningAddons> {
+): ChainInput {
   const plane = [...configs.values()].find(({ role }) => role === 'controlplane');
   const kubernetes = plane && effectiveConfigOf(plane).kubernetes;
-  return withProposedChain({ name: String(draft.values['name']), kubernetes, addons, readClone });
+  return { name: String(draft.values['name']), kubernetes, addons, readClone };
 }
 
 async function writtenFiles(

@@ -19,6 +19,8 @@ export interface ImportReport {
   readonly differences: readonly ConfigDifference[];
   /** Errors that `check` finds in the generated file. */
   readonly findings: readonly Finding[];
+  /** What the proposed chain would run into in a new cluster. These do not change the exit code. */
+  readonly chainFindings?: readonly Finding[];
   /** The reason why the old and new configs were not compared. */
   readonly notCompared?: string;
   /** Secrets from the imported files. They are never printed or written. */
@@ -49,23 +51,28 @@ export interface CheckedFile {
 export async function checkedFile(plain: string, check: FileCheck): Promise<CheckedFile> {
   const draft = withRenovateComments(plain, check.sources ?? []);
   const first = await loadAndVerify(draft, check);
-  const { redactStrictly: redact } = createRedactor(check.secrets);
-  const redactedFindings = first.findings.map(({ message, hint, ...finding }) => ({
-    ...finding,
-    message: redact(message),
-    ...(hint !== undefined && { hint: redact(hint) }),
-  }));
-  const text = withFixComments(draft, redactedFindings, CLUSTER_FILE);
+  const errors = first.findings.filter(({ severity }) => severity === 'error');
+  const text = withFixComments(draft, redacted(errors, check.secrets), CLUSTER_FILE);
   // Check again, because the inserted comments shift the line numbers.
   const { findings, cluster } = text === draft ? first : await loadAndVerify(text, check);
   return { text, findings: findings.filter(({ severity }) => severity === 'error'), cluster };
 }
 
+export function redacted(findings: readonly Finding[], secrets: readonly string[]): readonly Finding[] {
+  const { redactStrictly: redact } = createRedactor(secrets);
+  return findings.map(({ message, hint, ...finding }) => ({
+    ...finding,
+    message: redact(message),
+    ...(hint !== undefined && { hint: redact(hint) }),
+  }));
+}
+
+export function loadDraft(text: string, readFile: FileCheck['readFile']): Promise<LoadResult> {
+  return loadConfigured({ path: CLUSTER_FILE, readFile: (path) => (path === CLUSTER_FILE ? text : readFile?.(path)) });
+}
+
 async function loadAndVerify(text: string, { verify, readFile }: FileCheck): Promise<LoadResult> {
-  const loaded = await loadConfigured({
-    path: CLUSTER_FILE,
-    readFile: (path) => (path === CLUSTER_FILE ? text : readFile?.(path)),
-  });
+  const loaded = await loadDraft(text, readFile);
   if (loaded.cluster === undefined || hasErrors(loaded.findings)) return loaded;
   return { ...loaded, findings: [...loaded.findings, ...(await verify(loaded.cluster))] };
 }

@@ -4,6 +4,7 @@ import { parse, stringify } from 'yaml';
 import { CommandFolder } from '../../../test/support/cli-in-process.ts';
 import { homeOps } from '../../../test/support/home-ops.ts';
 import { GitRepository } from '../../../test/support/git-repository.ts';
+import type { Finding } from '../../spec/finding.ts';
 import type { ImportNote } from '../../spec/import/note.ts';
 
 type Files = Readonly<Record<string, string>>;
@@ -40,19 +41,33 @@ const application = (name: string, chart: string, valuesObject = {}): string =>
     spec: { source: { chart, repoURL: 'https://charts.example', targetRevision: '1.20.5', helm: { valuesObject } } },
   });
 
-async function imported(importer: string, files: Files) {
+async function runImport(importer: string, files: Files, output = 'json') {
   const folder = new CommandFolder();
   onTestFinished(() => folder.remove());
   new GitRepository(folder.path('.')).commit({ ...TALOS, ...files });
-  const run = await folder.run(['import', importer, 'talos', '--offline', '--output', 'json'], {
+  const run = await folder.run(['import', importer, 'talos', '--offline', '--output', output], {
     PATH: process.env['PATH'] ?? '',
     HOME: folder.path('me'),
   });
   expect(run.code, run.stdout + run.stderr).toBe(0);
-  const { spec, notes }: { spec: string; notes: readonly ImportNote[] } = JSON.parse(run.stdout);
+  return run;
+}
+
+interface Output {
+  readonly spec: string;
+  readonly notes: readonly ImportNote[];
+  readonly chainFindings?: readonly Finding[];
+}
+
+async function imported(importer: string, files: Files) {
+  const { spec, notes, chainFindings = [] }: Output = JSON.parse((await runImport(importer, files)).stdout);
   const { bootstrap, gitops } = parse(spec);
   const lost = notes.filter(({ kind, place }) => kind === 'lost' && place === 'bootstrap');
-  return { bootstrap, gitops, lost: lost.map(({ what, reason }) => `${what}: ${reason}`) };
+  return {
+    bootstrap,
+    gitops,
+    lost: [...lost.map(({ what, reason }) => `${what}: ${reason}`), ...chainFindings.map(({ message }) => message)],
+  };
 }
 
 test.each(['talhelper', 'topf'])(
@@ -61,7 +76,7 @@ test.each(['talhelper', 'topf'])(
     const files = {
       ...EXAMPLE,
       'bootstrap/helmfile/apps.yaml': templated(NAMES),
-      'bootstrap/helmfile/crds.yaml': literal('gateway-crds'),
+      'bootstrap/helmfile/crds.yaml': literal('prometheus-operator-crds'),
       'kubernetes/vars.sops.yaml': EXAMPLE['bootstrap/git-login.sops.yaml']?.replace('git-login', 'vars') ?? '',
       'kubernetes/flux/cluster/system.yaml': `${EXAMPLE['kubernetes/flux/cluster/system.yaml']}  postBuild: { substituteFrom: [{ kind: Secret, name: vars }] }\n`,
     };
@@ -88,11 +103,28 @@ test.each<{ title: string; files: Files; bootstrap?: object; gitops?: object; lo
     lost: ['mirror in helmfile.yaml needs a template'],
   },
   {
+    title: 'a spare helmfile that repeats a release',
+    files: {
+      ...EXAMPLE,
+      'helmfile.d/01-apps.yaml': templated(NAMES),
+      'helmfile.d/02-dns.yaml': templated(['coredns']),
+    },
+    bootstrap: { ...BY_NAME, releases: [{ helmfile: '../helmfile.d/01-apps.yaml' }] },
+    gitops: FLUX,
+    lost: ['the helmfile helmfile.d/02-dns.yaml: `bootstrap` lists coredns twice'],
+  },
+  {
+    title: 'a helmfile that installs the CRDs as a release',
+    files: { ...EXAMPLE, 'helmfile.yaml': templated(['prometheus-operator-crds', ...NAMES]) },
+    bootstrap: { secrets: SECRETS, releases: [{ helmfile: '../helmfile.yaml' }] },
+    gitops: FLUX,
+  },
+  {
     title: 'a Git login outside SOPS, and broken YAML',
     files: { ...EXAMPLE, 'bootstrap/git-login.sops.yaml': 'kind: Secret\nmetadata: *unknown\n' },
     bootstrap: { ...BY_NAME, secrets: SECRETS.slice(1) },
     gitops: FLUX,
-    lost: ['the Secret git-login'],
+    lost: ['needs the Secret flux-system/git-login'],
   },
   {
     title: 'two clusters without GitOps',
@@ -114,7 +146,7 @@ test.each<{ title: string; files: Files; bootstrap?: object; gitops?: object; lo
       'helmfile.yaml': literal('cilium'),
       'talos/all/bare.yaml': 'machine: { sysctls: { vm.swappiness: "1" } }',
     },
-    lost: ['the machine configs install a CNI too'],
+    lost: ['is a CNI, but Talos installs one too'],
   },
   { title: 'a helmfile that Git ignores', files: { 'scratch/helmfile.yaml': literal('cilium') } },
   { title: 'a helmfile of applications', files: { 'helmfile.yaml': literal('shop') } },
@@ -137,7 +169,7 @@ test.each<{ title: string; files: Files; bootstrap?: object; gitops?: object; lo
       releases: [{ name: 'net', provides: 'cni' }, 'argocd'],
     },
     gitops: { argocd: { checkout: '..' } },
-    lost: ['the first sync'],
+    lost: ['will not start'],
   },
 ])('a repository with $title', async ({ files, bootstrap, gitops, lost = [] }) => {
   expect(await imported('topf', files)).toEqual({
@@ -145,4 +177,36 @@ test.each<{ title: string; files: Files; bootstrap?: object; gitops?: object; lo
     gitops,
     lost: lost.map((text) => expect.stringContaining(text)),
   });
+});
+
+const without = (name: string): Files =>
+  Object.fromEntries(Object.entries(EXAMPLE).filter(([file]) => !file.includes(name)));
+const OWN_DNS = { 'talos/all/bare.yaml': 'cluster: { network: { cni: { name: none } } }\n' };
+
+test.each([
+  ['talhelper', without('prometheus-operator-crds'), 'cilium needs the CRD of ServiceMonitor'],
+  ['topf', { ...EXAMPLE, ...OWN_DNS, 'helmfile.yaml': templated(NAMES) }, "belongs to Talos' own CoreDNS"],
+  ['topf', without('sops-age'), 'Flux decrypts with the Secret sops-age'],
+])('import %s exits with 0, and prints and marks what its chain lacks: %#', async (importer, files, finding) => {
+  const { stdout, stderr } = await runImport(importer, files, 'text');
+
+  expect(stderr.split('To fix before you build or rebuild the cluster:')[1]).toContain(finding);
+  expect(/# Fix: .*/s.exec(stdout)?.[0].replaceAll(/\n *#   /g, ' ')).toContain(finding);
+});
+
+test('the report names the bootstrap files and scripts that the import has not read', async () => {
+  const unread = ['.taskfiles/bootstrap/Taskfile.yaml', 'bootstrap/helmfile/crds.yaml', 'bootstrap/resources.yaml.j2'];
+  const templates = ['a', 'b', 'c', 'd', 'e/f'].map((name) => `bootstrap/templates/${name}.j2`);
+  const others = ['scripts/bootstrap-apps.sh', 'scripts/backup.sh', 'bootstrap/README.md'];
+  const files = {
+    ...EXAMPLE,
+    ...Object.fromEntries([...unread, ...templates, ...others].map((file) => [file, '# Empty.\n'])),
+    'bootstrap/helmfile.yaml': templated(NAMES),
+  };
+
+  const { notes }: Output = JSON.parse((await runImport('topf', files)).stdout);
+
+  expect(notes.map(({ what }) => what)).toContain(
+    `not read: ${unread.join(', ')}, bootstrap/templates/ (5 files), scripts/bootstrap-apps.sh`,
+  );
 });

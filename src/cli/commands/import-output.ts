@@ -1,6 +1,7 @@
 /** Prints an import's result. The cluster file goes to stdout or a file, and the rest to stderr. JSON output contains both. */
 import { existsSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
+import { rehearseChain } from '../../app/import/chain/check.ts';
 import { readClone } from '../../app/import/chain/clone.ts';
 import type { ImportTools } from '../../app/import/from-configs.ts';
 import { checkedFile, CLUSTER_FILE, type ImportReport } from '../../app/import/report.ts';
@@ -54,6 +55,7 @@ export function importTools(
     verify: (cluster) => verifyCluster(context, cluster),
     readFile: (path) => (existsSync(resolve(home, path)) ? readTextFile(resolve(home, path), path) : undefined),
     readClone: () => readClone(home, context),
+    checkChain: (cluster) => rehearseChain({ ...context, cwd: home }, cluster),
     readSchematic: offline === true ? undefined : readSchematic,
   };
 }
@@ -92,7 +94,7 @@ export async function reportImport(context: IchorContext, flags: ImportFlags, ma
     await replacePrivateFile(resolve(context.cwd, to), report.text);
     await createSchema(context, to);
   }
-  const { text, notes, differences, findings, notCompared } = report;
+  const { text, notes, differences, findings, chainFindings, notCompared } = report;
   if (flags.output === 'json') {
     const file = to === undefined ? { spec: text } : { file: to };
     printJson(unredacted(context), {
@@ -100,6 +102,7 @@ export async function reportImport(context: IchorContext, flags: ImportFlags, ma
       notes,
       differences,
       findings,
+      ...(chainFindings !== undefined && { chainFindings }),
       ...(notCompared !== undefined && { notCompared }),
     });
   } else {
@@ -140,7 +143,8 @@ const TITLES = {
   check: 'To check',
 } as const;
 
-function summary({ notes, differences, findings, notCompared }: ImportReport, file: string | undefined): string {
+function summary(report: ImportReport, file: string | undefined): string {
+  const { notes, differences, findings, chainFindings = [], notCompared } = report;
   const lines = [file === undefined ? 'Imported.' : `Wrote ${file}.`];
   for (const kind of ['lost', 'changed', 'secret', 'check'] as const) {
     const some = notes.filter((note) => note.kind === kind);
@@ -154,6 +158,12 @@ function summary({ notes, differences, findings, notCompared }: ImportReport, fi
   }
   if (differences.length === 0 && notCompared === undefined)
     lines.push('', 'The machine configs are the same as before.');
+  if (chainFindings.length > 0)
+    lines.push(
+      '',
+      'To fix before you build or rebuild the cluster:',
+      ...chainFindings.map(({ message, rule, hint }) => `  ${message} [${rule}]${hint ? `\n    ${hint}` : ''}`),
+    );
   const errors = findings.filter(({ severity }) => severity === 'error');
   if (errors.length > 0)
     lines.push(

@@ -1,6 +1,7 @@
 import { existsSync, statSync } from 'node:fs';
 import { basename, dirname, isAbsolute, join, relative, resolve } from 'node:path';
-import { withProposedChain } from '../../app/import/chain/propose.ts';
+import { withChainFindings } from '../../app/import/chain/check.ts';
+import { writeWithChain } from '../../app/import/chain/propose.ts';
 import type { ImportTools } from '../../app/import/from-configs.ts';
 import { suggestImporter } from '../../app/import/folder.ts';
 import { importedImageKeys } from '../../app/import/image-keys.ts';
@@ -82,7 +83,7 @@ export async function runImportTalhelper(
         )
       : { differences: [], notCompared: old.message };
   const notes = [...imported.notes, ...found.notes, ...chainNotes, ...renovateNotes(text, sources)];
-  await reportImport(this, flags, { text, findings, ...compared, notes, secrets });
+  await reportImport(this, flags, await withChainFindings({ text, findings, ...compared, notes, secrets }, tools));
   endImport({ findings });
 }
 
@@ -93,10 +94,11 @@ async function checkedWithChain({ text, spec }: TalhelperImport, tools: ImportTo
   if (cluster === undefined) return { ...plain, chainNotes: [] };
   const [plane] = controlPlanes(cluster);
   const kubernetes = plane && configOf(cluster, plane)?.kubernetes;
-  const { gitops, bootstrap, notes } = await withProposedChain({ ...tools, name: cluster.name, kubernetes });
-  if (bootstrap === undefined) return { ...plain, chainNotes: notes };
-  const whole = specText({ ...spec, values: { ...spec.values, gitops, bootstrap } });
-  return { ...(await checkedFile(whole, tools)), chainNotes: notes };
+  return writeWithChain({ ...tools, name: cluster.name, kubernetes }, async ({ gitops, bootstrap, notes }) => {
+    if (bootstrap === undefined) return { ...plain, chainNotes: notes };
+    const whole = specText({ ...spec, values: { ...spec.values, gitops, bootstrap } });
+    return { ...(await checkedFile(whole, tools)), chainNotes: notes };
+  });
 }
 
 /** Also returns each file that was read, as it is stored. */

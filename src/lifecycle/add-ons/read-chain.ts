@@ -17,11 +17,16 @@ import { documentsOf } from '../../talos/effective/documents.ts';
 import { configValues } from '../../talos/config-values.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import { gitOpsOf } from '../../spec/gitops.ts';
-import { findLockedSecret } from './chain-age-keys.ts';
+import { findLockedSecret, findMissingDecryptionSecret } from './chain-age-keys.ts';
+
+/** The part of a run that the check needs. An import has no more. */
+type ChainDeps = Pick<RunDeps, 'cluster' | 'rendered'> & {
+  readonly tools: Pick<RunDeps['tools'], 'addons' | 'cniInGit' | 'kubernetes'>;
+};
 
 /** Without `platform`, the whole chain is checked for a new cluster. */
 export async function readChainFindings(
-  deps: RunDeps,
+  deps: ChainDeps,
   platform: PlatformObservation | undefined,
   signal: AbortSignal,
 ): Promise<readonly Finding[]> {
@@ -65,14 +70,20 @@ async function clearSecretFindings(
 }
 
 async function ageKeyFindings(
-  { cluster, tools }: RunDeps,
+  { cluster, tools }: ChainDeps,
   forecast: Forecast,
   signal: AbortSignal,
 ): Promise<readonly Finding[]> {
   const { flux } = gitOpsOf(cluster);
-  if (flux === undefined || flux.ageKey !== undefined || cluster.bootstrap?.secrets.length === 0) return [];
+  if (flux === undefined || flux.ageKey !== undefined) return [];
   // The items that need Git or a Secret report why they cannot be read.
   const git = await tools.addons?.gitItems.content(cluster, signal).catch(() => undefined);
+  const missing = git && forecast.secrets && findMissingDecryptionSecret(git.documents, git.deployed, forecast.secrets);
+  if (missing !== undefined) {
+    const message = `Flux decrypts with the Secret ${missing}, and nothing in the chain creates it`;
+    const hint = 'Add its file to `bootstrap.secrets`, or set `gitops.flux.ageKey`.';
+    return [{ ...byRule('bootstrap-fails'), addon: 'gitops', message, hint }];
+  }
   const locked = git && (await findLockedSecret(git.supplied, git.deployed));
   if (locked === undefined) return [];
   return [
@@ -94,7 +105,7 @@ function isDue({ name }: Recipe, { addons, foreignAddons = [], leftToGit = [] }:
 }
 
 async function startForecast(
-  { cluster, tools, rendered }: RunDeps,
+  { cluster, tools, rendered }: ChainDeps,
   platform: PlatformObservation | undefined,
   signal: AbortSignal,
 ): Promise<Forecast> {

@@ -1,18 +1,18 @@
-/** Marks each error in an imported cluster file with a `# Fix: …` comment above its line. */
+/** Marks findings in an imported cluster file with a `# Fix: …` comment above its line. */
 import { isScalar, LineCounter, parseDocument, Scalar, visit } from 'yaml';
 import type { Finding } from '../finding.ts';
 import { renovateCommentsIn } from '../renovate.ts';
 
 const WIDTH = 118;
 
-/** Writes each error once, even if it affects many nodes. */
+/** Writes each finding once, even if it affects many nodes. */
 export function withFixComments(text: string, findings: readonly Finding[], file: string): string {
   const places = commentLineFinder(text);
   // A Renovate comment works only directly above its value.
   const renovateLines = new Map(renovateCommentsIn(text).map(({ targetLine, line }) => [targetLine + 1, line + 1]));
   const comments = new Map<number, Set<string>>();
-  for (const { severity, message, hint, where } of findings) {
-    if (severity !== 'error' || (where !== undefined && where.file !== file)) continue;
+  for (const { message, hint, where } of findings) {
+    if (where !== undefined && where.file !== file) continue;
     const place = places(where?.line ?? 1);
     const line = renovateLines.get(place) ?? place;
     const commentText = [message, ...(hint === undefined ? [] : [hint])].map(asSentence).join(' ');

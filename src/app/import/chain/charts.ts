@@ -65,7 +65,12 @@ export interface CrdSource {
   readonly keys: readonly string[];
 }
 
-export function crdSourcesFor(values: readonly Fields[], charts: readonly DeployedChart[]): readonly CrdSource[] {
+/** Proposes charts; the check of the chain says whether CRDs are missing. `installed` names the charts that the chain has already. */
+export function crdSourcesFor(
+  values: readonly Fields[],
+  charts: readonly DeployedChart[],
+  installed: readonly string[] = [],
+): readonly CrdSource[] {
   const leaves = values.flatMap((one) => leavesOf(one));
   // The cluster file can name neither a folder of a remote repository, nor a URL with a login.
   const open = charts.filter(
@@ -74,7 +79,7 @@ export function crdSourcesFor(values: readonly Fields[], charts: readonly Deploy
   return CRD_NEEDS.flatMap((need) => {
     const keys = leaves.filter((leaf) => need.setting.test(leaf.join('='))).map(([key]) => key);
     const [chart] = need.charts.flatMap((name) => open.filter((one) => chartName(one) === name));
-    if (keys.length === 0 || chart === undefined) return [];
+    if (keys.length === 0 || chart === undefined || need.charts.some((name) => installed.includes(name))) return [];
     const { repository, chart: url } = chart.source;
     const location = repository === undefined ? { chart: url } : { repository };
     const item = {

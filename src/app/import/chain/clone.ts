@@ -10,6 +10,8 @@ import { findRepositoryRoot } from '../../project/repository.ts';
 
 export interface Clone {
   readonly files: GitFiles;
+  /** Every file that Git does not ignore, read or not. */
+  readonly paths?: readonly string[];
   /** The cluster file's folder within the repository; empty at its root. */
   readonly home: string;
 }
@@ -30,13 +32,14 @@ export async function readClone(
     throw new IchorError('failed', `git cannot list the files of ${root}: ${messageOf(reason)}`);
   });
   const files = new Map<string, string>();
-  for (const path of listed.split('\0').toSorted()) {
+  const paths = listed.split('\0').toSorted();
+  for (const path of paths) {
     if (!/\.ya?ml$|Chart\.lock$/.test(path) || /(^|\/)(\.|archived?\/)/.test(path)) continue;
     const entry = lstatSync(resolve(root, path), { throwIfNoEntry: false });
     if (entry?.isFile() === true && entry.size <= MAX_FILE_BYTES)
       files.set(path, readTextFile(resolve(root, path), path));
   }
-  return { files, home: relative(root, folder) };
+  return { files, paths, home: relative(root, folder) };
 }
 
 /** A path in the repository, as the cluster file writes it. */

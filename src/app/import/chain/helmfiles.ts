@@ -10,6 +10,8 @@ export interface FoundHelmfile {
   /** By convention, a helmfile with `crd` in its name is only rendered. */
   readonly list: 'crds' | 'releases';
   readonly releases: readonly HelmfileRelease[];
+  /** The helmfile, and the files that it needs. */
+  readonly read: readonly string[];
 }
 
 /** Other helmfiles deploy applications. */
@@ -17,15 +19,20 @@ const STARTS_CLUSTER =
   /\bname: *["']?(cilium|calico|tigera-operator|flannel|coredns|flux[\w-]*|argo-?cd)["']?\s*($|[,}#])/m;
 
 /** The helmfiles of one folder, in helmfile's own order. Throws `invalid-input` if one cannot be read, or several folders qualify. */
-export function findHelmfiles({ files }: Clone, near: string): readonly FoundHelmfile[] {
-  const all = [...files].filter(([file, text]) => /helmfile|bootstrap/.test(file) && /^releases:/m.test(text));
+export function findHelmfiles({ files }: Clone, near: string, refused: readonly string[]): readonly FoundHelmfile[] {
+  const all = [...files].filter(
+    ([file, text]) => /helmfile|bootstrap/.test(file) && /^releases:/m.test(text) && !refused.includes(file),
+  );
   const folders = new Set(all.filter(([, text]) => STARTS_CLUSTER.test(text)).map(([file]) => folderOf(file)));
   const chosen = nearest([...folders], String, near);
   if (chosen.length > 1) throw new IchorError('invalid-input', `each of ${chosen.join(', ')} has one`);
   const paths = all.map(([file]) => file).filter((file) => folderOf(file) === chosen[0]);
-  return paths.toSorted().map((file) => ({
-    file,
-    list: basename(file).includes('crd') ? 'crds' : 'releases',
-    releases: readHelmfile(file, (path) => files.get(path)),
-  }));
+  return paths.toSorted().map((file) => {
+    const read: string[] = [];
+    const releases = readHelmfile(file, (path) => {
+      read.push(path);
+      return files.get(path);
+    });
+    return { file, list: basename(file).includes('crd') ? 'crds' : 'releases', releases, read };
+  });
 }

@@ -29,22 +29,25 @@ export interface Links {
   readonly roles: readonly BootstrapChart['provides'][];
   /** The HelmReleases and Applications behind the items. */
   readonly charts: readonly DeployedChart[];
+  /** The helmfiles, and the files of their values. */
+  readonly files: readonly string[];
 }
 
 type Named = Pick<BootstrapChart, 'name' | 'chart'>;
 
-/** Undefined without a helmfile. Throws `invalid-input` if they cannot be read, or do not fit this cluster. */
-export function linksOfHelmfiles(clone: Clone, found: Found): Links | undefined {
-  const helmfiles = findHelmfiles(clone, found.near);
+/** Undefined without a helmfile. Throws `invalid-input` if they cannot be read, or would change the running cluster. */
+export function linksOfHelmfiles(clone: Clone, found: Found, refused: readonly string[]): Links | undefined {
+  const helmfiles = findHelmfiles(clone, found.near, refused);
   if (helmfiles.length === 0) return undefined;
   const listed = (list: string) => helmfiles.filter((one) => one.list === list);
   const items = (list: string) => listed(list).map(({ file }) => ({ helmfile: pathFromHome(clone, file) }));
   const releases = listed('releases').flatMap((one) => one.releases);
-  for (const release of releases) {
-    const why = misfit(release, releases, found);
-    if (why !== undefined)
-      throw new IchorError('invalid-input', `${release.helmfile} installs ${release.name}, but ${why}`);
-  }
+  const absent = releases.find((release) => isAbsent(release, found));
+  if (absent !== undefined)
+    throw new IchorError(
+      'invalid-input',
+      `${absent.helmfile} installs ${absent.name}, but the cluster does not run it`,
+    );
   const charts = helmfiles
     .flatMap((one) => one.releases)
     .flatMap(({ name, chart, helmfile }) => {
@@ -57,25 +60,20 @@ export function linksOfHelmfiles(clone: Clone, found: Found): Links | undefined 
     });
   const values = [...releases.map((one) => one.values ?? {}), ...charts.map(({ source }) => source.values)];
   return {
-    crds: listed('crds').length > 0 ? items('crds') : crdsFor(values, found),
+    crds: listed('crds').length > 0 ? items('crds') : crdsFor(values, found, releases),
     releases: items('releases'),
     namespaces: releases.flatMap(({ namespace }) => namespace ?? []),
     roles: releases.map(roleOf),
     charts,
+    files: helmfiles.flatMap(({ read }) => read),
   };
 }
 
-function misfit(release: Named, all: readonly Named[], { kubernetes, addons }: Found): string | undefined {
+/** True for a CNI or GitOps tool that the imported cluster does not run. The first plan would install it. */
+function isAbsent(release: Named, { addons }: Found): boolean {
   const role = roleOf(release);
-  const rival = all.find(
-    (one) => one !== release && (one.name === release.name || (role !== undefined && roleOf(one) === role)),
-  );
-  if (rival !== undefined) return `another release installs ${rival.name}`;
-  if (role === 'cni' && !lacksCni(kubernetes, release)) return 'the machine configs install a CNI too';
-  if (role === undefined || addons === undefined) return undefined;
-  return (role === 'cni' ? addons.cni : addons.gitops?.[role]) === undefined
-    ? 'the cluster does not run it'
-    : undefined;
+  if (role === undefined || addons === undefined) return false;
+  return (role === 'cni' ? addons.cni : addons.gitops?.[role]) === undefined;
 }
 
 /** Of a running cluster, `network.cni` and `gitops` already describe the CNI and a GitOps tool without an operator. */
@@ -104,6 +102,7 @@ export function linksOfCharts(found: Found): Links {
     namespaces: charts.map(({ source }) => source.namespace),
     roles: charts.map((chart) => roleOf({ name: chartName(chart) })),
     charts,
+    files: [],
   };
 }
 
@@ -115,8 +114,15 @@ function releaseItem(chart: DeployedChart): string | Fields {
 }
 
 /** A chart is named only if Git has all its values, which large charts often take from Secrets. */
-function crdsFor(values: readonly Fields[], { inGit, addons }: Found): readonly (string | Fields)[] {
-  return crdSourcesFor(values, [...inGit, ...(addons?.charts ?? [])]).map(({ chart, item }) => {
+function crdsFor(
+  values: readonly Fields[],
+  { inGit, addons }: Found,
+  releases: readonly Named[] = [],
+): readonly (string | Fields)[] {
+  // A release of CRDs before the CNI serves the whole chain.
+  const early = releases.slice(0, Math.max(0, releases.map(roleOf).indexOf('cni')));
+  const installed = early.map(({ name, chart = name }) => chart.split('/').at(-1) ?? name);
+  return crdSourcesFor(values, [...inGit, ...(addons?.charts ?? [])], installed).map(({ chart, item }) => {
     const isWhole = chart.unknown.length === 0 && !/\$\{|\{\{/.test(JSON.stringify(chart.source));
     return isWhole && inGit.includes(chart) && !('values' in item) ? chart.name : item;
   });

@@ -15,36 +15,31 @@ export interface FoundSecret extends WantedSecret {
   readonly file: string;
 }
 
-export interface ChainSecrets {
-  readonly found: readonly FoundSecret[];
-  /** The names of those that are needed, and not in exactly one SOPS file. */
-  readonly missing: readonly string[];
-}
-
-/** The Secrets of the bootstrap folder, and those that Flux needs to fetch, decrypt and render these charts. */
+/** The SOPS Secrets of the bootstrap folder, and those to which these charts refer. The check of the chain says whether one is missing. */
 export function findSecrets(
   documents: readonly GitDocument[],
   charts: readonly DeployedChart[],
   near: string,
-): ChainSecrets {
+): readonly FoundSecret[] {
   const encrypted = documents
     .filter(({ fields }) => fields['kind'] === 'Secret' && 'sops' in fields)
     .map(({ file, fields }) => ({ file, name: textAt(fields, 'metadata', 'name') ?? '' }));
   const bootstrapFolder = ({ file }: FoundSecret): string | undefined => /^(.*\/)?bootstrap\//.exec(file)?.[0];
   const folders = nearest([...new Set(encrypted.flatMap((one) => bootstrapFolder(one) ?? []))], String, near);
   const found: FoundSecret[] = encrypted.filter((one) => folders.length === 1 && bootstrapFolder(one) === folders[0]);
-  const missing = new Set<string>();
-  for (const wanted of charts.flatMap((chart) => secretsOf(chart, documents))) {
+  for (const wanted of charts.flatMap((chart) => referencedSecrets(chart, documents))) {
     if (found.some(({ name }) => name === wanted.name)) continue;
     const named = encrypted.filter(({ name }) => name === wanted.name);
     const [only, other] = nearest(named, ({ file }) => file, near);
-    if (only === undefined || other !== undefined) missing.add(wanted.name);
-    else found.push({ ...only, ...wanted });
+    if (only !== undefined && other === undefined) found.push({ ...only, ...wanted });
   }
-  return { found, missing: [...missing] };
+  return found;
 }
 
-function secretsOf({ file, name, source }: DeployedChart, documents: readonly GitDocument[]): readonly WantedSecret[] {
+function referencedSecrets(
+  { file, name, source }: DeployedChart,
+  documents: readonly GitDocument[],
+): readonly WantedSecret[] {
   const specs = (test: (one: GitDocument) => boolean) =>
     documents.filter(test).map(({ fields }) => mapAt(fields, 'spec'));
   const above = specs(({ fields }) => {

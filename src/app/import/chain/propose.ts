@@ -1,16 +1,20 @@
 /** Proposes `bootstrap` for an imported cluster, from the repository around the new file and from what a GitOps tool deploys. */
-import { documentsOf, type GitDocument } from '../../../addons/git/held-chart.ts';
+import { documentsOf, resolveInRepository, type GitDocument } from '../../../addons/git/held-chart.ts';
 import { IchorError } from '../../../base/errors.ts';
 import { optional, type Fields } from '../../../base/record.ts';
 import type { ImportNote } from '../../../spec/import/note.ts';
 import { INSTALL_KEYS } from '../../../spec/lint/bootstrap.ts';
+import { firstSourcePosition } from '../../../spec/lint/rule.ts';
+import { bootstrapCharts } from '../../../spec/bootstrap/roles.ts';
 import { mapAt, textAt } from '../../../talos/effective/accessors.ts';
 import type { EffectiveKubernetes } from '../../../talos/effective/kubernetes.ts';
 import type { RunningAddons } from '../addons/addon-keys.ts';
+import type { CheckedFile } from '../report.ts';
 import { deployedCharts } from './charts.ts';
 import { pathFromHome, type Clone } from './clone.ts';
 import { linksOfCharts, linksOfHelmfiles, type Found, type Links } from './links.ts';
-import { findNamespaces, findSecrets, type ChainSecrets } from './prerequisites.ts';
+import { findNamespaces, findSecrets, type FoundSecret } from './prerequisites.ts';
+import { unreadFiles } from './unread.ts';
 
 export interface ChainInput {
   readonly name: string;
@@ -22,7 +26,7 @@ export interface ChainInput {
 
 interface Chain {
   readonly links: Links;
-  readonly secrets: ChainSecrets;
+  readonly secrets: readonly FoundSecret[];
   readonly clone: Clone | undefined;
 }
 
@@ -30,10 +34,15 @@ const NO_ADDONS: RunningAddons = { installations: [], notes: [] };
 const RELEVANT_FILE =
   /fluxcd\.io\/|argoproj\.io\/|configMapGenerator|^namespace:|^kind: ['"]?(Secret|ConfigMap|Namespace)/m;
 
-/** Returns the add-ons with the chain, and without the keys that it replaces. What cannot be read becomes a note, and never fails the import. */
-export async function withProposedChain({ name, kubernetes, addons, readClone }: ChainInput): Promise<RunningAddons> {
-  const before = addons ?? NO_ADDONS;
-  if (kubernetes === undefined) return before;
+/**
+ * Passes `write` the add-ons with the chain, and without the keys that it replaces. If the written file is refused for a helmfile, tries again
+ * without that one. What cannot be read becomes a note, and never fails the import.
+ */
+export async function writeWithChain<Written extends CheckedFile>(
+  { name, kubernetes, addons, readClone }: ChainInput,
+  write: (addons: RunningAddons) => Promise<Written>,
+): Promise<Written> {
+  if (kubernetes === undefined) return write(addons ?? NO_ADDONS);
   const notes: ImportNote[] = [];
   const clone = await unlessUnreadable('the repository', notes, () => readClone?.());
   const files = clone?.files ?? new Map<string, string>();
@@ -44,20 +53,61 @@ export async function withProposedChain({ name, kubernetes, addons, readClone }:
     inGit: deployedCharts(documents, files),
     near: `${clone?.home ?? ''}/${name}`,
   };
-  const links =
-    (await unlessUnreadable('the helmfile', notes, () => clone && linksOfHelmfiles(clone, found))) ??
-    linksOfCharts(found);
-  if (links.crds.length + links.releases.length === 0) return { ...before, notes: [...before.notes, ...notes] };
+  for (const refused: string[] = []; ;) {
+    const own = [...notes];
+    const links =
+      (await unlessUnreadable('the helmfile', own, () => clone && linksOfHelmfiles(clone, found, refused))) ??
+      linksOfCharts(found);
+    const isEmpty = links.crds.length + links.releases.length === 0;
+    const chain = { links, clone, secrets: isEmpty ? [] : findSecrets(documents, links.charts, found.near) };
+    const before = addons ?? NO_ADDONS;
+    const proposed = isEmpty ? before : withChain(before, chain, found, documents);
+    const unread = isEmpty && kubernetes.cni.kind !== 'none' ? [] : unreadNotes(chain, refused);
+    const written = await write({ ...proposed, notes: [...proposed.notes, ...own, ...unread] });
+    const refusal = refusedHelmfile(written, clone);
+    if (refusal === undefined || refused.includes(refusal.file)) return written;
+    refused.push(refusal.file);
+    const reason = `${refusal.why}. List what a new cluster needs from it under \`bootstrap\``;
+    notes.push({ kind: 'lost', place: 'bootstrap', what: `the helmfile ${refusal.file}`, reason });
+  }
+}
 
-  const chain = { links, clone, secrets: findSecrets(documents, links.charts, found.near) };
+function withChain(
+  before: RunningAddons,
+  chain: Chain,
+  found: Found,
+  documents: readonly GitDocument[],
+): RunningAddons {
   const gitops = gitOpsKeys(chain, found);
   return {
     ...before,
-    ...(links.roles.includes('cni') && { cni: undefined }),
+    ...(chain.links.roles.includes('cni') && { cni: undefined }),
     gitops,
     bootstrap: bootstrapKeys(chain, documents),
-    notes: [...before.notes.filter((note) => !isOutdated(note, chain)), ...notes, ...chainNotes(chain, gitops)],
+    notes: [...before.notes.filter((note) => !isOutdated(note, chain)), ...chainNotes(chain, gitops)],
   };
+}
+
+/** The first helmfile at which `ichor check` finds an error, by its path in the repository. */
+function refusedHelmfile({ cluster, findings }: CheckedFile, clone: Clone | undefined) {
+  if (cluster === undefined || clone === undefined) return undefined;
+  const refusals = findings.flatMap(({ rule, where, message }) => {
+    const item = bootstrapCharts(cluster).find(({ path }) => {
+      const own = firstSourcePosition(cluster, path);
+      return rule === 'bootstrap-item' && own?.line === where?.line && own?.column === where?.column;
+    });
+    const file = item?.helmfile === undefined ? undefined : resolveInRepository(clone.home, item.helmfile);
+    return file === undefined ? [] : { file, why: message };
+  });
+  return refusals[0];
+}
+
+function unreadNotes({ links, secrets, clone }: Chain, refused: readonly string[]): readonly ImportNote[] {
+  const used = [...links.files, ...refused, ...[...secrets, ...links.charts].map(({ file }) => file)];
+  const unread = clone === undefined ? [] : unreadFiles(clone, used);
+  if (unread.length === 0) return [];
+  const reason = 'add the Secrets, CRDs and releases that these apply to `bootstrap`';
+  return [{ kind: 'check', place: 'bootstrap', what: `not read: ${unread.join(', ')}`, reason }];
 }
 
 async function unlessUnreadable<T>(what: string, notes: ImportNote[], read: () => T): Promise<Awaited<T> | undefined> {
@@ -76,7 +126,7 @@ async function unlessUnreadable<T>(what: string, notes: ImportNote[], read: () =
 }
 
 function bootstrapKeys({ links, secrets, clone }: Chain, documents: readonly GitDocument[]): Fields {
-  const files = new Map(secrets.found.map(({ file, namespace }) => [clone && pathFromHome(clone, file), namespace]));
+  const files = new Map(secrets.map(({ file, namespace }) => [clone && pathFromHome(clone, file), namespace]));
   const lists = {
     namespaces: findNamespaces(documents, links.namespaces),
     secrets: [...files].map(([file, namespace]) => (namespace === undefined ? file : { file, namespace })),
@@ -94,7 +144,7 @@ function gitOpsKeys(chain: Chain, { addons, inGit }: Found): Fields | undefined 
   const replaced = [
     ...(toolOf(links) === undefined ? [] : INSTALL_KEYS),
     ...(isSelfContained(chain) ? ['repo', 'revision', 'credentials'] : []),
-    ...(isSelfContained(chain) && secrets.found.some(({ name }) => name === 'sops-age') ? ['ageKey'] : []),
+    ...(isSelfContained(chain) && secrets.some(({ name }) => name === 'sops-age') ? ['ageKey'] : []),
   ];
   const kept = Object.entries(mapAt(addons?.gitops, tool)).filter(([key]) => !replaced.includes(key));
   // The path tells this cluster's charts from those of another cluster.
@@ -113,9 +163,15 @@ function syncOf({ charts }: Links): Fields | undefined {
   return charts.map(({ source }) => mapAt(source.values, 'instance', 'sync')).find((sync) => 'url' in sync);
 }
 
-/** True if the clone alone starts the sync: it has the repository's address, and every Secret. */
-function isSelfContained({ links, secrets }: Chain): boolean {
-  return syncOf(links) !== undefined && secrets.missing.length === 0 && links.charts.every(({ file }) => file !== '');
+/** True if the clone alone starts the sync: it has the repository's address, and its login. */
+function isSelfContained(chain: Chain): boolean {
+  const { links } = chain;
+  return syncOf(links) !== undefined && !missingLogin(chain) && links.charts.every(({ file }) => file !== '');
+}
+
+function missingLogin({ links, secrets }: Chain): string | undefined {
+  const login = textAt(syncOf(links), 'pullSecret') || undefined;
+  return secrets.some(({ name }) => name === login) ? undefined : login;
 }
 
 /** True for a note about keys that the chain has replaced. */
@@ -124,14 +180,15 @@ function isOutdated({ place, what }: ImportNote, chain: Chain): boolean {
   return place === 'gitops' && (isSelfContained(chain) || (what === 'Flux' && toolOf(chain.links) === 'flux'));
 }
 
-function chainNotes({ links, secrets, clone }: Chain, gitops: Fields | undefined): readonly ImportNote[] {
+function chainNotes(chain: Chain, gitops: Fields | undefined): readonly ImportNote[] {
+  const { links, clone } = chain;
   const notes: ImportNote[] = [];
   const note = (kind: ImportNote['kind'], what: string, reason: string): void =>
     void notes.push({ kind, place: 'bootstrap', what, reason });
   note(
     'check',
     'a proposed chain',
-    'a new cluster gets these items first. Add what your own scripts apply besides; `ichor rebuild --dry-run` renders the chain',
+    'a new cluster gets these items first. The import has checked them with stand-ins; `ichor rebuild --dry-run` renders the real charts',
   );
   if (clone === undefined && links.releases.length > 0)
     note(
@@ -139,14 +196,13 @@ function chainNotes({ links, secrets, clone }: Chain, gitops: Fields | undefined
       'no Git repository around the cluster file',
       'an import into your clone also finds helmfiles and SOPS Secrets',
     );
-  for (const name of secrets.missing)
-    note(
-      'lost',
-      `the Secret ${name}`,
-      'the chain needs it, and no single SOPS file has it; list it under `bootstrap.secrets` or `keep.secrets`',
-    );
+  const login = missingLogin(chain);
+  // Without a checkout, the check of the chain does not see the values that the cluster has shown.
+  if (login !== undefined && textAt(gitops, 'flux', 'checkout') === undefined)
+    note('lost', `the Secret ${login}`, 'Flux fetches with it; list it under `bootstrap.secrets` or `keep.secrets`');
+  // The check of the chain reports this for a tool that a release brings.
   for (const [tool, keys] of Object.entries(gitops ?? {}))
-    if (syncOf(links) === undefined && textAt(keys, 'repo') === undefined)
+    if (toolOf(links) === undefined && syncOf(links) === undefined && textAt(keys, 'repo') === undefined)
       note(
         'lost',
         'the first sync',

@@ -1,0 +1,29 @@
+/** Names the files with which a repository bootstraps its cluster, and from which the import has taken nothing. */
+import { folderOf, isBelow } from '../../../addons/git/held-chart.ts';
+import { groupBy } from '../../../base/node-names.ts';
+import type { Clone } from './clone.ts';
+
+const IN_FOLDER = /^(.*\/)?[\w.-]*bootstrap[\w-]*\//i;
+const SCRIPT = /(^|\/)[^/]*(bootstrap[^/]*\.(sh|bash|py|just|ya?ml|tf)|helmfile[^/]*)$/i;
+const INSTALLS_NOTHING = /\.(md|txt|png|svg|css|js|map)$|(^|\/)\.[^/]*$/;
+
+/** A subfolder with more files than this is named in their place. */
+const MAX_FILES = 4;
+
+/** `used` are the files behind the chain's items. The folder of the cluster file is the import's own subject. */
+export function unreadFiles({ paths = [], home }: Clone, used: readonly string[]): readonly string[] {
+  const isOwn = (path: string): boolean => IN_FOLDER.test(home) && isBelow(home, path);
+  const unread = paths
+    .filter((path) => IN_FOLDER.test(path) || SCRIPT.test(path))
+    .filter((path) => !used.includes(path) && !isOwn(path) && !INSTALLS_NOTHING.test(path));
+  return [...groupBy(unread, subfolderOf)].flatMap(([folder, files]) =>
+    files.length > MAX_FILES ? `${folder} (${files.length} files)` : files,
+  );
+}
+
+/** The folder directly below the bootstrap folder, or else the file itself. */
+function subfolderOf(path: string): string {
+  const [top] = IN_FOLDER.exec(path) ?? [];
+  if (top === undefined || `${folderOf(path)}/` === top) return path;
+  return `${top}${path.slice(top.length).split('/')[0]}/`;
+}
