@@ -5,7 +5,8 @@
 import { IchorError } from '../../base/errors.ts';
 import { merge } from '../../base/merge.ts';
 import { fieldsOf, isRecord, listField, optional, textField, type Fields } from '../../base/record.ts';
-import { KUBERNETES_YAML, plainYaml, readYamlDocuments } from '../../base/yaml-text.ts';
+import { KUBERNETES_YAML } from '../../base/yaml-text.ts';
+import { readYamlValues } from '../../base/yaml-values.ts';
 import { locateChart, resolveChartPath, type ChartLocation } from '../chart-mirror.ts';
 import type { ReadFile } from '../layers.ts';
 import { dnsLabel } from '../schema/scalars.ts';
@@ -107,21 +108,24 @@ function valuesOf(release: Fields, { file, readFile }: Helmfile): Fields {
 
 /** Keeps the written order wherever `needs` allows it. */
 function inOrderOfNeeds(releases: readonly Fields[], file: string): readonly Fields[] {
+  const waiting = new Map(releases.map((release) => [release, needsOf(release, releases)]));
   const ordered: Fields[] = [];
-  while (ordered.length < releases.length) {
-    const left = releases.filter((release) => !ordered.includes(release));
-    const next = left.find((release) => !left.some((other) => needs(release, other)));
+  while (waiting.size > 0) {
+    const [next] = [...waiting].find(([, needed]) => !needed.some((other) => waiting.has(other))) ?? [];
     if (next === undefined) fail(`the \`needs\` of ${file} form a cycle`);
     ordered.push(next);
+    waiting.delete(next);
   }
   return ordered;
 }
 
 /** An entry of `needs` is `[[CONTEXT/]NAMESPACE/]NAME`. */
-function needs(release: Fields, other: Fields): boolean {
-  return listField(release, 'needs').some((entry) => {
-    const [name, namespace = other['namespace']] = String(entry).split('/').toReversed();
-    return name === other['name'] && namespace === other['namespace'];
+function needsOf(release: Fields, releases: readonly Fields[]): readonly Fields[] {
+  return listField(release, 'needs').flatMap((entry) => {
+    const [name, namespace] = String(entry).split('/').toReversed();
+    return releases.filter(
+      (other) => name === other['name'] && (namespace ?? other['namespace']) === other['namespace'],
+    );
   });
 }
 
@@ -129,14 +133,13 @@ function needs(release: Fields, other: Fields): boolean {
 function readMaps(file: string, readFile: ReadFile): readonly Fields[] {
   const text = readFile(file);
   if (text === undefined) fail(`there is no file ${file}`);
-  return readYamlDocuments(text, KUBERNETES_YAML).map((document) => {
-    if (document.errors.length > 0) fail(`${file} is ${text.includes('{{') ? 'a template' : 'not valid YAML'}`);
-    try {
-      return fieldsOf(plainYaml(document));
-    } catch {
-      return fail(`${file} has an alias without an anchor`);
-    }
-  });
+  const { values, mistake } = readYamlValues(text, KUBERNETES_YAML);
+  if (mistake === undefined) return values.map(fieldsOf);
+  // A template in a value is valid YAML, and may stand beside an ordinary mistake.
+  const action = text.split('\n').findIndex((line, index) => index <= mistake.line && /^\s*\{\{/.test(line));
+  return fail(
+    action === -1 ? `${file}:${mistake.line}: ${mistake.message}` : `${file}:${action + 1}: it is a template`,
+  );
 }
 
 function fail(message: string): never {

@@ -45,7 +45,7 @@ function check(cluster: ConfiguredCluster): readonly Finding[] {
       syncs && 'always',
     );
   // A plan renders the chain's releases, and looks for a DNS server in them.
-  const hasReleases = (cluster.bootstrap?.releases.length ?? 0) > 0;
+  const hasReleases = (cluster.bootstrap?.releases.length ?? 0) > 0 || cluster.bootstrap?.unreadable !== undefined;
   const dns = clusterDnsOf(
     kubernetes,
     cluster.nodes.flatMap((node) => cluster.configOf(node)?.kubernetes ?? []),
