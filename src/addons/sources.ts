@@ -27,3 +27,16 @@ export interface AddonSources {
   /** Reads the text files of a GitOps repository. Undefined if nothing is fetched. */
   readRepository(repository: RepositoryWants, signal: AbortSignal): Promise<GitFiles | undefined>;
 }
+
+/** Reads a cluster's repository at most once, so that all parts of a command see the same files. A failed read is tried again. */
+export function readingRepositoryOnce(sources: AddonSources): AddonSources {
+  let files: Promise<GitFiles | undefined> | undefined;
+  return {
+    ...sources,
+    readRepository: (repository, signal) =>
+      (files ??= sources.readRepository(repository, signal).catch((reason: unknown) => {
+        files = undefined;
+        throw reason;
+      })),
+  };
+}

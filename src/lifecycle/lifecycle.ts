@@ -1,7 +1,7 @@
 /** Everything that commands and the server do with a cluster goes through one of these calls. */
 import { setMaxListeners } from 'node:events';
 import { AddonInstaller } from '../addons/installer.ts';
-import type { AddonSources } from '../addons/sources.ts';
+import { readingRepositoryOnce, type AddonSources } from '../addons/sources.ts';
 import { BusyError, IchorError, messageOf } from '../base/errors.ts';
 import { writeInventory } from '../kubernetes/addons/inventory.ts';
 import { readKeptSecrets } from '../kubernetes/kept-secrets.ts';
@@ -147,8 +147,9 @@ type DepsWithIssuer = LifecycleDeps & { readonly issuer: IssuerKeeper | undefine
 
 function assembleLifecycle(deps: DepsWithIssuer): Lifecycle {
   const consents = new GivenConsents(deps.confirmed ?? [], deps.cluster.nodes);
-  const cniInGit = createCniReader(deps.cluster, deps.addonSources);
-  const addons = deps.addonSources && new AddonInstaller(deps.addonSources, deps.clock, deps.digest);
+  const sources = deps.addonSources && readingRepositoryOnce(deps.addonSources);
+  const cniInGit = createCniReader(deps.cluster, sources);
+  const addons = sources && new AddonInstaller(sources, deps.clock, deps.digest);
   const observer = openObserver(deps, consents.words, cniInGit, addons);
   const journal = journalSink(deps);
   const emit: Emit = createEmitter(deps.runId, deps.clock, [redactingSink(deps.redactor, [deps.sink, journal.sink])]);

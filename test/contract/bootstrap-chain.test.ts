@@ -194,6 +194,23 @@ describe('a chain from Git', { timeout: 300_000 }, () => {
   });
 });
 
+test('a plan reads the repository once, for the CNI and for the chain', async () => {
+  let reads = 0;
+  const git = { ...helmRelease('kube-system', 'cilium'), ...helmRelease('kube-system', 'coredns', DNS_VALUES) };
+  const readRepository = async () => {
+    reads += 1;
+    return new Map(Object.entries(git));
+  };
+  const keys = 'gitops: { flux: { repo: "https://git.example/ops" } }\nbootstrap: { releases: [cilium, coredns] }';
+  const { plan, observation } = await (
+    await chainWorld(keys, { cni: 'cilium', addonSources: { readRepository } })
+  ).plan();
+
+  expect(observation.cniInGit).toMatchObject({ value: { version: '1.20.5' } });
+  expect(plan.findings.map(({ rule }) => rule)).not.toContain('bootstrap-fails');
+  expect(reads).toBe(1);
+}, 300_000);
+
 test('until the first sync, a correction in Git reaches the cluster', async () => {
   const git = {
     ...helmRelease('flux-system', 'flux-instance', { instance: { sync: { url: 'https://git.invalid/ops' } } }),
