@@ -1,5 +1,5 @@
 /** The only module that reads users' files and decodes them as text. A file that is not text is refused with a message that says what it is. */
-import { closeSync, constants, fstatSync, openSync, readSync, statSync } from 'node:fs';
+import { closeSync, constants, fstatSync, openSync, readSync, statSync, type Stats } from 'node:fs';
 import { IchorError } from './errors.ts';
 
 /** The size limit. For scale, a cluster file with a thousand nodes has half a megabyte. */
@@ -40,7 +40,7 @@ export function readFileBytes(path: string, named: string = path, maxBytes: numb
         `is ${Math.round(stats.size / 1e6)} MB large`,
         `At most ${limit} are read. ${WRONG_FILE_HINT}`,
       );
-    const bytes = readToEnd(handle, named, stats.isFIFO(), maxBytes);
+    const bytes = readToEnd(handle, named, stats, maxBytes);
     if (bytes !== undefined) return bytes;
     const what = stats.isCharacterDevice() ? 'is a device that produces endless data' : `is larger than ${limit}`;
     throw notTextError(named, what, WRONG_FILE_HINT);
@@ -69,11 +69,14 @@ export async function readTextStream(
 const WRONG_FILE_HINT = 'Is that the file you mean?';
 
 /** Undefined if the input exceeds `maxBytes`. */
-function readToEnd(handle: number, named: string, isPipe: boolean, maxBytes: number): Uint8Array | undefined {
+function readToEnd(handle: number, named: string, stats: Stats, maxBytes: number): Uint8Array | undefined {
+  const isPipe = stats.isFIFO();
+  // A repository has thousands of small files.
+  const chunkBytes = stats.isFile() && stats.size > 0 ? Math.min(stats.size, CHUNK_BYTES) : CHUNK_BYTES;
   const chunks: Buffer[] = [];
   let [total, waitedMs] = [0, 0];
   for (;;) {
-    const chunk = Buffer.alloc(CHUNK_BYTES);
+    const chunk = Buffer.alloc(chunkBytes);
     const count = readSome(handle, chunk);
     if (count === 0 && !(isPipe && total === 0 && waitedMs < NO_WRITER_MS)) break;
     if (count === undefined && waitedMs >= SILENT_WRITER_MS)

@@ -20,7 +20,7 @@ export class GitRepository {
   }
 
   /** Returns the new commit. */
-  commit(files: Readonly<Record<string, string>> = {}, ...flags: readonly string[]): string {
+  commit(files: Readonly<Record<string, string | Uint8Array>> = {}, ...flags: readonly string[]): string {
     for (const [path, text] of Object.entries(files)) {
       mkdirSync(dirname(join(this.folder, path)), { recursive: true });
       writeFileSync(join(this.folder, path), text);

@@ -10,7 +10,6 @@ import { findNamedChart } from '../git/named-chart.ts';
 import { readRepositoryCharts, type RepositoryCharts, lastPathSegment } from '../git/repository-charts.ts';
 import type { ChartSource, Recipe } from '../recipe.ts';
 import type { AddonSources } from '../sources.ts';
-import { reachOf } from '../git/reach.ts';
 
 export interface GitContent extends RepositoryCharts {
   /** The decrypted objects of `bootstrap.secrets`. */
@@ -37,8 +36,8 @@ export class GitItems {
       const place = { release: inGit.name, namespace: recipe.source.namespace };
       return { ...recipe, source: { kind: 'chart', chart: `stand-in/${inGit.name}`, ...place, values: {}, role } };
     }
-    const { path, checkout } = repositoryToRead(cluster) ?? {};
-    const chart = findNamedChart(inGit, charts, path, role === 'crds');
+    const { checkout } = repositoryToRead(cluster) ?? {};
+    const chart = findNamedChart(inGit, charts, role === 'crds');
     return { ...recipe, ...optional('version', chart.version), source: { ...sourceOf(chart, checkout), role } };
   }
 
@@ -60,10 +59,9 @@ export class GitItems {
     for (const { file } of cluster.bootstrap?.secrets ?? [])
       supplied.push(...readManifests(await this.#sources.readFile(file, signal), file));
     const charts = readRepositoryCharts(files, supplied, repository?.path);
-    const isDeployed = reachOf(repository?.path, charts.documents);
     // The chain's own files are for the user's key, which need not be that of Flux.
     const own = new Set(cluster.bootstrap?.secrets.map(({ file }) => lastPathSegment(file)));
-    const deployed = new Map([...files].filter(([file]) => isDeployed(file) && !own.has(lastPathSegment(file))));
+    const deployed = new Map([...charts.deployed].filter(([file]) => !own.has(lastPathSegment(file))));
     return { ...charts, supplied, deployed };
   }
 }

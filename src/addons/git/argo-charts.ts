@@ -1,71 +1,98 @@
 /** Finds the charts that Argo CD renders: in Applications, and in ApplicationSets whose only variables are repository folders. */
-import { fieldsOf, isRecord, listField, textField, type Fields } from '../../base/record.ts';
+import { fieldsOf, isRecord, listField, optional, textField, type Fields } from '../../base/record.ts';
 import { merge } from '../../base/merge.ts';
 import {
   chartReference,
+  declaredBy,
+  folderOf,
+  isOfGroup,
+  nameOf,
   resolveInRepository,
-  valuesIn,
-  type GitDocument,
-  type GitFiles,
-  type GitChart,
+  withDoubts,
 } from './held-chart.ts';
+import type { Doubts, GitDocument, GitFiles, GitChart } from './held-chart.ts';
 import { declaredDependencies, chartsOfFolder, type Dependency } from './outer-chart.ts';
+import { HELM_YAML, parseText, valuesOfFile, valuesOfParsed, type Values } from './parse.ts';
 
 export function argoCharts(documents: readonly GitDocument[], files: GitFiles): readonly GitChart[] {
-  return documents.flatMap(({ file, fields }) => {
-    const kind = textField(fields, 'kind') ?? '';
-    if (!(textField(fields, 'apiVersion') ?? '').startsWith('argoproj.io/')) return [];
-    if (kind !== 'Application' && kind !== 'ApplicationSet') return [];
-    const applications = kind === 'ApplicationSet' ? templatesOf(fieldsOf(fields['spec']), files) : [fields];
-    return applications.flatMap((application) => chartsOf(application, { kind, file, files }));
-  });
+  return documents
+    .filter((document) => isOfGroup(document, 'argoproj.io', 'Application', 'ApplicationSet'))
+    .flatMap((document) => {
+      const { fields, unreadable } = document;
+      const isSet = fields['kind'] === 'ApplicationSet' && unreadable === undefined;
+      const applications = isSet ? templatesOf(fieldsOf(fields['spec']), files) : [fields];
+      return applications.flatMap((application) => chartsOf(application, document, files));
+    });
 }
 
-interface ManifestSource {
-  readonly kind: string;
-  readonly file: string;
-  readonly files: GitFiles;
-}
-
-function chartsOf(application: Fields, { kind, file, files }: ManifestSource): readonly GitChart[] {
-  const name = textField(fieldsOf(application['metadata']), 'name') ?? '';
+function chartsOf(application: Fields, document: GitDocument, files: GitFiles): readonly GitChart[] {
+  const { name } = nameOf({ file: '', fields: application });
   const spec = fieldsOf(application['spec']);
   const sources = [spec['source'], ...listField(spec, 'sources')].filter(isRecord);
-  return sources.flatMap((source) => {
-    const [chart, repository] = [textField(source, 'chart'), textField(source, 'repoURL')];
-    const folder = chart === undefined ? resolveInRepository('', textField(source, 'path') ?? '') : undefined;
+  // An unreadable Application has a chart of its own name, which carries the mistake.
+  const isOutline = sources.length === 0 && document.unreadable !== undefined;
+  return (isOutline ? [{ chart: name, repoURL: name }] : sources).flatMap((source: Fields) => {
+    const remote = remoteChart(source);
+    const folder = remote === undefined ? resolveInRepository('', textField(source, 'path') ?? '') : undefined;
     const helm = fieldsOf(source['helm']);
-    const version = textField(source, 'targetRevision');
-    const { values, unknown } = valuesOf(helm, { sources, files, ...(folder === undefined ? {} : { folder }) });
-    const found: readonly Dependency[] =
-      folder !== undefined
-        ? chartsOfFolder(folder, files, values)
-        : chart === undefined || repository === undefined
-          ? []
-          : [
-              {
-                chart: chartReference(chart, repository),
-                ...(version === undefined ? {} : { version }),
-                values,
-                unknown: [],
-              },
-            ];
-    return found.map((one) => ({
-      name,
-      ...(one.isFolder && { isFolder: one.isFolder }),
-      place: `${kind} ${name} (${file})`,
-      file,
-      source: {
-        kind: 'chart' as const,
-        ...one.chart,
-        release: textField(helm, 'releaseName') ?? name,
-        namespace: textField(fieldsOf(spec['destination']), 'namespace') ?? 'kube-system',
-        values: one.values,
-      },
-      ...(one.version === undefined ? {} : { version: one.version }),
-      unknown: [...unknown, ...one.unknown],
-    }));
+    const { values, ...doubts } = valuesOf(helm, {
+      sources,
+      files,
+      file: document.file,
+      ...optional('folder', folder),
+    });
+    const found =
+      folder === undefined ? (remote ?? []).map((one) => ({ ...one, values })) : chartsOfFolder(folder, files, values);
+    return found.map((one) =>
+      withDoubts<GitChart>(
+        {
+          name,
+          ...optional('isFolder', one.isFolder),
+          place: `${String(document.fields['kind'])} ${name} (${document.file})`,
+          ...declaredBy(document),
+          source: {
+            kind: 'chart',
+            ...one.chart,
+            release: textField(helm, 'releaseName') ?? name,
+            namespace: textField(fieldsOf(spec['destination']), 'namespace') ?? 'kube-system',
+            values: one.values,
+          },
+          ...optional('version', one.version),
+          unknown: [],
+        },
+        doubts,
+        one,
+        document,
+      ),
+    );
   });
+}
+
+/** Undefined for a folder of a Git repository. An `oci://` URL names the whole artifact, and Argo CD ignores `chart` beside it. */
+function remoteChart(source: Fields): readonly Omit<Dependency, 'values'>[] | undefined {
+  const [chart, repository, path, version] = ['chart', 'repoURL', 'path', 'targetRevision'].map((key) =>
+    textField(source, key),
+  );
+  if (repository?.startsWith('oci://') !== true) {
+    if (chart === undefined) return undefined;
+    return repository === undefined
+      ? []
+      : [{ chart: chartReference(chart, repository), ...optional('version', version) }];
+  }
+  // Such a source only lends its files to another.
+  if ((chart ?? path) === undefined && 'ref' in source) return [];
+  const isDigest = version?.includes(':') === true;
+  const unknown = [
+    ...(resolveInRepository('', path ?? '') === '' ? [] : [`the folder ${path} of its OCI artifact`]),
+    ...(isDigest ? ['the version of its digest'] : []),
+  ];
+  return [
+    {
+      chart: { chart: repository.replace(/\/+$/, '') },
+      ...optional('version', isDigest ? undefined : version),
+      unknown,
+    },
+  ];
 }
 
 /** Expands the ApplicationSet's template for each matching folder. Returns the plain template if no folder matches. */
@@ -76,8 +103,8 @@ function templatesOf(spec: Fields, files: GitFiles): readonly Fields[] {
     .flatMap((git) => listField(git, 'directories').filter(isRecord));
   const folders = [...files.keys()]
     .filter((file) => /(^|\/)Chart\.yaml$/.test(file))
-    .map((file) => file.split('/').slice(0, -1).join('/'))
-    .filter((folder) => declaredDependencies(folder, files).length > 0 && matchesDirectoryPatterns(folder, patterns));
+    .map(folderOf)
+    .filter((folder) => matchesDirectoryPatterns(folder, patterns) && declaredDependencies(folder, files).length > 0);
   if (folders.length === 0) return [template];
   const text = JSON.stringify(template);
   return folders.map((folder) => {
@@ -109,28 +136,30 @@ function matchesPath(name: string, pattern: string): boolean {
 interface ValuesContext {
   readonly sources: readonly Fields[];
   readonly files: GitFiles;
+  /** The Application's file. */
+  readonly file: string;
   /** The chart's folder, if the chart is in the repository. */
   readonly folder?: string;
 }
 
 /** Precedence, highest first: parameters, `valuesObject`, `values`, then the values files from last to first. */
-function valuesOf(
-  helm: Fields,
-  { sources, files, folder }: ValuesContext,
-): { readonly values: Fields; readonly unknown: readonly string[] } {
+function valuesOf(helm: Fields, { sources, files, file, folder }: ValuesContext): Values {
   const unknown: string[] = [];
+  const doubts: (Doubts | undefined)[] = [];
   let values: Fields = {};
   for (const written of listField(helm, 'valueFiles').map(String)) {
     // `$ref/path` points into another source of the same Application. Any other path is relative to the chart's folder.
     const [, reference, path = ''] = /^\$([^/]+)\/(.*)$/.exec(written) ?? [];
     const isKnownRef = reference !== undefined && sources.some((source) => source['ref'] === reference);
     const beside = folder !== undefined && reference === undefined ? resolveInRepository(folder, written) : undefined;
-    const text = files.get((isKnownRef ? resolveInRepository('', path) : beside) ?? '');
-    if (text !== undefined) values = merge(values, valuesIn(text));
+    const layer = valuesOfFile(files, isKnownRef ? resolveInRepository('', path) : beside);
+    doubts.push(layer);
+    if (layer !== undefined) values = merge(values, layer.values);
     else if (helm['ignoreMissingValueFiles'] !== true) unknown.push(`the values file ${written}`);
   }
   const object = helm['valuesObject'];
-  values = merge(values, isRecord(object) ? object : valuesIn(textField(helm, 'values')));
+  const inline = isRecord(object) ? { values: object } : inlineValues(textField(helm, 'values') ?? '', file);
+  values = merge(values, inline.values);
   for (const parameter of listField(helm, 'parameters').filter(isRecord)) {
     const name = textField(parameter, 'name') ?? '';
     if (name.includes('[')) unknown.push(`the parameter ${name}`);
@@ -138,7 +167,17 @@ function valuesOf(
   }
   for (const parameter of listField(helm, 'fileParameters').filter(isRecord))
     unknown.push(`the parameter ${textField(parameter, 'name') ?? ''}`);
-  return { values, unknown };
+  return withDoubts<Values>({ values, unknown }, ...doubts, inline);
+}
+
+function inlineValues(text: string, file: string): Values {
+  const { values, problem } = parseText(file, text, HELM_YAML);
+  if (problem === undefined) return valuesOfParsed({ values });
+  if (text.includes('{{')) return { values: {}, unknown: ['the parameters of its generator'] };
+  return {
+    values: {},
+    unreadable: [{ file, why: `line ${problem.line} of \`helm.values\`: ${problem.why}`, hint: problem.hint }],
+  };
 }
 
 /** Parses a parameter such as `a.b\.c=true` as `helm --set` does. */

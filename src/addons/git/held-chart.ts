@@ -1,6 +1,7 @@
 /** A chart as declared in the GitOps repository, with all inputs needed to render it as the GitOps tool does. */
-import { kubernetesDocuments } from '../../kubernetes/yaml.ts';
-import { isRecord, type Fields } from '../../base/record.ts';
+import { fieldsOf, isRecord, optional, textField, type Fields } from '../../base/record.ts';
+import { KUBERNETES_YAML } from '../../base/yaml-text.ts';
+import { readYamlValues } from '../../base/yaml-values.ts';
 import type { ChartSource } from '../recipe.ts';
 
 export interface GitChart {
@@ -16,31 +17,113 @@ export interface GitChart {
   readonly version?: string;
   /** Inputs that are not in Git: `Secret cilium-values`. */
   readonly unknown: readonly string[];
+  /** As in `GitDocument`. If one is there, the source is incomplete. */
+  readonly unreadable?: readonly UnreadableFile[];
+  /** These three are as in `GitDocument`. */
+  readonly unresolved?: readonly string[];
+  readonly through?: string;
+  readonly isForeign?: true;
 }
 
 /** The repository's text files, keyed by relative path with `/` separators. */
-export type GitFiles = ReadonlyMap<string, string>;
+export interface GitFiles extends ReadonlyMap<string, string> {
+  /** The files that are there, but cannot be read as text. They are not among the entries. */
+  readonly unreadable?: ReadonlyMap<string, UndecodedFile>;
+}
 
+export interface UnreadableFile {
+  readonly file: string;
+  readonly line?: number;
+  readonly column?: number;
+  readonly why: string;
+  readonly hint: string;
+}
+
+export interface UndecodedFile {
+  readonly problem: UnreadableFile;
+  /** The bytes as Latin-1, which is enough to tell what the file is about. Absent if they were not read. */
+  readonly sketch?: string;
+}
+
+/** An object of the repository, after the overlays and variables that Ichor has applied so far. */
 export interface GitDocument {
+  /** Empty for an object that does not come from Git. */
   readonly file: string;
   readonly fields: Fields;
-  /** Patches of the document that Ichor could not apply. */
+  /** Changes of the document that Ichor could not apply. */
   readonly unknown?: readonly string[];
+  /** Files that define or may change the document, and cannot be read. */
+  readonly unreadable?: readonly UnreadableFile[];
+  /** Expressions such as `${HOST}` that stay as written, because their value is unknown. Absent if Flux substitutes nothing here. */
+  readonly unresolved?: readonly string[];
+  /** Its names before overlays changed them, the written one first. */
+  readonly formerly?: readonly ObjectName[];
+  /** Of a generated ConfigMap or Secret: the file behind each key. */
+  readonly dataFiles?: Readonly<Record<string, string>>;
+  /** The outermost overlay or Kustomization that deploys it, which tells clusters with a shared base apart. */
+  readonly through?: string;
+  /** Ichor has found no way to it from the cluster's folder. */
+  readonly isForeign?: true;
+}
+
+export interface ObjectName {
+  readonly name: string;
+  readonly namespace: string | undefined;
+}
+
+/** What keeps Ichor from knowing an object or a value. */
+export type Doubts = Pick<GitDocument, 'unknown' | 'unreadable' | 'unresolved'>;
+
+/** Adds the doubts of the things that `item` depends on. */
+export function withDoubts<Item extends Doubts>(item: Item, ...others: readonly (Doubts | undefined)[]): Item {
+  const unknown = others.flatMap((one) => one?.unknown ?? []);
+  const unreadable = others.flatMap((one) => one?.unreadable ?? []);
+  const unresolved = others.flatMap((one) => one?.unresolved ?? []);
+  return {
+    ...item,
+    ...(unknown.length > 0 && { unknown: [...new Set([...(item.unknown ?? []), ...unknown])] }),
+    ...(unreadable.length > 0 && { unreadable: [...new Set([...(item.unreadable ?? []), ...unreadable])] }),
+    ...(unresolved.length > 0 && { unresolved: [...new Set([...(item.unresolved ?? []), ...unresolved])] }),
+  };
+}
+
+/** What a chart takes over from the document that declares it. */
+export function declaredBy({ file, through, isForeign, unresolved }: GitDocument) {
+  return {
+    file,
+    ...optional('through', through),
+    ...optional('isForeign', isForeign),
+    ...optional('unresolved', unresolved),
+  };
+}
+
+export function nameOf({ fields }: GitDocument): ObjectName {
+  const metadata = fieldsOf(fields['metadata']);
+  return { name: textField(metadata, 'name') ?? '', namespace: textField(metadata, 'namespace') };
+}
+
+export function writtenNameOf(document: GitDocument): ObjectName {
+  return document.formerly?.[0] ?? nameOf(document);
+}
+
+export function isOfGroup({ fields }: GitDocument, group: string, ...kinds: readonly string[]): boolean {
+  return kinds.includes(String(fields['kind'])) && String(fields['apiVersion']).startsWith(`${group}/`);
+}
+
+/** `apps/dns.yaml:12: this line is indented with a tab` */
+export function unreadableText({ file, line, why }: UnreadableFile): string {
+  return `${file}${line === undefined ? '' : `:${line}`}: ${why}`;
 }
 
 /** Parses a file's YAML documents. Skips templates and other invalid YAML. */
 export function documentsOf(file: string, text: string): readonly GitDocument[] {
-  return kubernetesDocuments(text).flatMap((document) => {
-    if (document.errors.length > 0) return [];
-    try {
-      const fields: unknown = document.toJS();
-      return isRecord(fields) ? [{ file, fields }] : [];
-    } catch {
-      // An alias without an anchor fails only here.
-      return [];
-    }
-  });
+  return text
+    .split(DOCUMENT_START)
+    .flatMap((part) => readYamlValues(part, KUBERNETES_YAML).values.filter(isRecord))
+    .map((fields) => ({ file, fields }));
 }
+
+export const DOCUMENT_START = /^(?=---(?:\s|$))/m;
 
 export function valuesIn(text: string | undefined): Fields {
   const [first] = text === undefined ? [] : documentsOf('', text);
@@ -59,7 +142,11 @@ export function resolveInRepository(folder: string, path: string): string | unde
 }
 
 export function folderOf(file: string): string {
-  return file.split('/').slice(0, -1).join('/');
+  return file.slice(0, Math.max(file.lastIndexOf('/'), 0));
+}
+
+export function pathIn(folder: string, name: string): string {
+  return folder === '' ? name : `${folder}/${name}`;
 }
 
 export function isBelow(folder: string, path: string): boolean {

@@ -6,11 +6,17 @@ import { isRecord, fieldsOf, type Fields } from '../../base/record.ts';
 import type { Cluster, CniWants } from '../../spec/model.ts';
 import { type RepositoryWants, repositoryToRead } from '../../spec/gitops.ts';
 import { missingForTalos, loadsModules } from '../cilium.ts';
-import { folderOf } from './held-chart.ts';
-import type { GitFiles, GitChart } from './held-chart.ts';
+import { folderOf, unreadableText } from './held-chart.ts';
+import type { GitFiles, GitChart, UnreadableFile } from './held-chart.ts';
 import { resolveDependencies } from './outer-chart.ts';
 import { valuesNeedingCrds } from '../../spec/lint/cilium-values.ts';
-import { readRepositoryCharts, chartsOfCluster, lastPathSegment } from './repository-charts.ts';
+import {
+  readRepositoryCharts,
+  chartsOfCluster,
+  lastPathSegment,
+  placeAmong,
+  type RepositoryCharts,
+} from './repository-charts.ts';
 
 export type CniInGit =
   | { readonly kind: 'none' }
@@ -48,18 +54,33 @@ export function findCni(cluster: Cluster, files: GitFiles): CniInGit {
   if (both === undefined) return { kind: 'none' };
   const { wants, repository } = both;
   const inGit = readRepositoryCharts(files, [], repository.path);
-  const named = inGit.charts.filter(
-    ({ source, isFolder }) => !isFolder && lastPathSegment(source.chart) === chartNameOf(wants),
-  );
-  const found = chartsOfCluster(named, inGit, repository.path);
+  const [unreadable] = unreadableCniFiles(wants, inGit);
+  if (unreadable !== undefined) return { kind: 'unclear', why: unreadableText(unreadable) };
+  const found = cniCharts(wants, inGit);
   const [first, second] = found;
   if (first === undefined) return findUninstalledWrapperChart(chartNameOf(wants), files);
   if (second !== undefined)
     return {
       kind: 'unclear',
-      why: `the repository has several different definitions: ${found.map(({ place }) => place).join(', ')}`,
+      why: `the repository has several different definitions: ${found.map((one) => placeAmong(one, found)).join(', ')}`,
     };
   return resolveVariables(first, wants, cluster);
+}
+
+function cniCharts(wants: CniWants, { charts }: RepositoryCharts): readonly GitChart[] {
+  const name = chartNameOf(wants);
+  return chartsOfCluster(
+    charts.filter(
+      ({ source, isFolder, unreadable }) => (!isFolder || unreadable) && lastPathSegment(source.chart) === name,
+    ),
+  );
+}
+
+/** The unreadable files that define the CNI's chart, or whose path says that they may. */
+export function unreadableCniFiles(wants: CniWants, inGit: RepositoryCharts): readonly UnreadableFile[] {
+  const found = cniCharts(wants, inGit);
+  if (found.length > 0) return found.flatMap(({ unreadable }) => unreadable ?? []);
+  return [...inGit.opaque, ...inGit.unreadable].filter(({ file }) => file.includes(chartNameOf(wants)));
 }
 
 /** Detects a wrapper chart around the CNI that nothing in the repository installs. Its release name and values are unknown. */
@@ -76,11 +97,15 @@ function findUninstalledWrapperChart(name: string, files: GitFiles): CniInGit {
 /** Fills each unresolved variable from the cluster file's value at the same path, if there is one. */
 function resolveVariables(found: GitChart, wants: CniWants, cluster: Cluster): CniInGit {
   const open: string[] = [...found.unknown];
-  const values = fillFromClusterFile(found.source.values, wants.values ?? {}, { path: '', open });
+  // If no Kustomization in Git substitutes variables, one outside it may.
+  const isOpen = (text: string): boolean =>
+    text.includes('{{') ||
+    (found.unresolved?.some((one) => text.includes(JSON.stringify(one).slice(1, -1))) ?? VARIABLE.test(text));
+  const values = fillFromClusterFile(found.source.values, wants.values ?? {}, { path: '', open, isOpen });
   const chart = { ...found, source: { ...found.source, values } };
   const { version, source, place } = chart;
   for (const text of [version ?? '', source.release, source.namespace, source.repository ?? source.chart])
-    if (VARIABLE.test(text)) open.push(text);
+    if (isOpen(text)) open.push(text);
   if (open.length > 0) return { kind: 'unclear', why: `${place} needs ${open.join(', ')}, which is not in Git` };
   const differences = [
     ...(wants.version === undefined || wants.version === version
@@ -105,21 +130,24 @@ function resolveVariables(found: GitChart, wants: CniWants, cluster: Cluster): C
   };
 }
 
-/** Matches a Flux or ApplicationSet variable. */
-const VARIABLE = /\$\{[A-Za-z_]\w*[^}]*\}|\{\{/;
+const VARIABLE = /\$\{[A-Za-z_]\w*[^}]*\}/;
 
 interface FillContext {
   readonly path: string;
   /** Collects the paths that have no value. */
   readonly open: string[];
+  /** True for a text with a variable of Flux or of an ApplicationSet. */
+  readonly isOpen: (text: string) => boolean;
 }
 
-function fillFromClusterFile(values: Fields, written: Fields, { path, open }: FillContext): Fields {
+function fillFromClusterFile(values: Fields, written: Fields, context: FillContext): Fields {
+  const { path, open, isOpen } = context;
   return Object.fromEntries(
     Object.entries(values).map(([key, value]) => {
       const place = path === '' ? key : `${path}.${key}`;
-      if (isRecord(value)) return [key, fillFromClusterFile(value, fieldsOf(written[key]), { path: place, open })];
-      if (!VARIABLE.test(JSON.stringify(value) ?? '')) return [key, value];
+      if (isRecord(value))
+        return [key, fillFromClusterFile(value, fieldsOf(written[key]), { ...context, path: place })];
+      if (!isOpen(JSON.stringify(value) ?? '')) return [key, value];
       if (written[key] === undefined) open.push(`a value for \`${place}\``);
       return [key, written[key]];
     }),

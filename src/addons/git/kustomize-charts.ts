@@ -1,66 +1,46 @@
 /** Charts that kustomize renders: `helmCharts` of a kustomization. */
-import { fieldsOf, isRecord, listField, textField, type Fields } from '../../base/record.ts';
+import { fieldsOf, isRecord, listField, optional, textField, type Fields } from '../../base/record.ts';
 import { merge } from '../../base/merge.ts';
-import {
-  chartReference,
-  folderOf,
-  resolveInRepository,
-  valuesIn,
-  type GitDocument,
-  type GitFiles,
-  type GitChart,
-} from './held-chart.ts';
+import { chartReference, declaredBy, folderOf, resolveInRepository, withDoubts } from './held-chart.ts';
+import type { GitDocument, GitFiles, GitChart } from './held-chart.ts';
+import { valuesOfFile, type Values } from './parse.ts';
 
-export function kustomizeCharts(documents: readonly GitDocument[], files: GitFiles): readonly GitChart[] {
-  return documents.flatMap(({ file, fields }) =>
-    listField(fields, 'helmCharts')
+export function kustomizeCharts(kustomizations: readonly GitDocument[], files: GitFiles): readonly GitChart[] {
+  return kustomizations.flatMap((document) =>
+    listField(document.fields, 'helmCharts')
       .filter(isRecord)
       .flatMap((entry) => {
         const [name, repository, version] = ['name', 'repo', 'version'].map((key) => textField(entry, key));
         if (name === undefined || repository === undefined) return [];
-        const namespace = textField(entry, 'namespace') ?? textField(fields, 'namespace') ?? 'kube-system';
-        return [
-          {
-            place: `helmCharts ${name} (${file})`,
-            file,
-            source: {
-              kind: 'chart' as const,
-              ...chartReference(name, repository),
-              release: textField(entry, 'releaseName') ?? name,
-              namespace,
-              ...valuesOf(entry, { folder: folderOf(file), files }),
-            },
-            ...(version === undefined ? {} : { version }),
-            unknown: missingFiles(entry, { folder: folderOf(file), files }),
+        const { values, ...doubts } = valuesOf(entry, folderOf(document.file), files);
+        const chart: GitChart = {
+          place: `helmCharts ${name} (${document.file})`,
+          ...declaredBy(document),
+          source: {
+            kind: 'chart',
+            ...chartReference(name, repository),
+            release: textField(entry, 'releaseName') ?? name,
+            namespace: textField(entry, 'namespace') ?? textField(document.fields, 'namespace') ?? 'kube-system',
+            values,
           },
-        ];
+          ...optional('version', version),
+          unknown: [],
+        };
+        return withDoubts(chart, doubts);
       }),
   );
 }
 
-interface KustomizeFolder {
-  readonly folder: string;
-  readonly files: GitFiles;
-}
-
-function textAt(path: string, { folder, files }: KustomizeFolder): string | undefined {
-  return files.get(resolveInRepository(folder, path) ?? '');
-}
-
-function filesOf(entry: Fields): readonly string[] {
-  return [textField(entry, 'valuesFile'), ...listField(entry, 'additionalValuesFiles')].filter(
-    (path): path is string => typeof path === 'string',
-  );
-}
-
-function valuesOf(entry: Fields, place: KustomizeFolder): { readonly values: Fields } {
-  const fileValues = filesOf(entry).reduce<Fields>((all, path) => merge(all, valuesIn(textAt(path, place))), {});
+function valuesOf(entry: Fields, folder: string, files: GitFiles): Values {
+  const layers = [textField(entry, 'valuesFile'), ...listField(entry, 'additionalValuesFiles')]
+    .filter((path) => typeof path === 'string')
+    .map(
+      (path) =>
+        valuesOfFile(files, resolveInRepository(folder, path)) ?? { values: {}, unknown: [`the values file ${path}`] },
+    );
+  const fileValues = layers.reduce<Fields>((all, { values }) => merge(all, values), {});
   const inline = fieldsOf(entry['valuesInline']);
-  const mergeMode = textField(entry, 'valuesMerge');
-  if (mergeMode === 'replace') return { values: inline };
-  return { values: mergeMode === 'merge' ? merge(inline, fileValues) : merge(fileValues, inline) };
-}
-
-function missingFiles(entry: Fields, place: KustomizeFolder): readonly string[] {
-  return filesOf(entry).flatMap((path) => (textAt(path, place) === undefined ? [`the values file ${path}`] : []));
+  const mode = textField(entry, 'valuesMerge');
+  const values = mode === 'merge' ? merge(inline, fileValues) : merge(mode === 'replace' ? {} : fileValues, inline);
+  return withDoubts<Values>({ values }, ...layers);
 }

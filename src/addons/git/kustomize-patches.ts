@@ -1,112 +1,162 @@
-/** Applies the patches of a cluster's overlays to HelmReleases and OCIRepositories, so that a chart is installed as Flux will install it. */
+/** Applies Kustomize's merge patches, JSON patches and replacements. An object whose result Ichor cannot work out says so in its doubts. */
+import { isDeepStrictEqual } from 'node:util';
 import { fieldsOf, isRecord, listField, textField, type Fields } from '../../base/record.ts';
-import { documentsOf, folderOf, resolveInRepository, type GitDocument, type GitFiles } from './held-chart.ts';
-import { isFluxKustomization, isKustomizeFile, reachOf, type Reach } from './reach.ts';
+import { nameOf, withDoubts, type Doubts, type GitDocument } from './held-chart.ts';
+import { namedBy, selector } from './kustomize-targets.ts';
+import { withNulls } from './parse.ts';
+import { looksLikeOtherType, spelled, spellingOf, type Spelling } from './spelling.ts';
 
-const KINDS = ['HelmRelease', 'OCIRepository'];
-/** The keys of `spec` that decide what is installed. Patches of others, such as `interval`, are ignored. */
-const DECISIVE = 'chart|chartRef|values|valuesFrom|postRenderers|releaseName|targetNamespace|storageNamespace|ref|url';
-
-interface Patch {
-  /** The file that lists the patch, and what that deploys. */
+export interface Patch extends Doubts {
+  /** The file that lists the patch. */
   readonly owner: string;
-  readonly reach: Reach;
-  /** The patch's own file, unless it is inline. */
-  readonly file: string | undefined;
-  readonly target: Fields;
-  /** Undefined for a JSON patch. */
-  readonly spec: Fields | undefined;
+  /** The entry of `patches`. */
+  readonly entry: Fields;
+  /** Objects to merge, or one list of JSON operations. Of a patch with doubts, at most the objects' names. */
+  readonly changes: readonly unknown[];
 }
 
-/** Merge patches are applied. Any other patch that may change a chart is named in the document's `unknown`. */
-export function withPatches(
-  documents: readonly GitDocument[],
-  files: GitFiles,
-  isOfCluster: Reach,
-): readonly GitDocument[] {
-  const all = documents.flatMap((document) => patchesOf(document, documents, files));
-  const own = all.filter(({ owner }) => isOfCluster(owner));
-  return documents
-    .filter((document) => !all.some(({ file }) => file === document.file))
-    .map((document) =>
-      patched(
-        document,
-        own.filter((patch) => mayTarget(patch, document)),
-      ),
+type Objects = readonly GitDocument[];
+
+export function withPatch(objects: Objects, { owner, entry, changes, ...doubts }: Patch): Objects {
+  const hasDoubts = (doubts.unknown ?? doubts.unreadable) !== undefined;
+  const isTarget = selector(fieldsOf(entry['target']));
+  let result = objects;
+  for (const change of hasDoubts && changes.length === 0 ? [[]] : changes) {
+    const named = isRecord(change) && !isRecord(entry['target']) ? namedBy(change, result) : undefined;
+    result = result.flatMap((object) => {
+      if (!(named?.has(object) ?? isTarget(object))) return object;
+      if (hasDoubts) return withDoubts(object, doubts);
+      if (isRecord(change)) return merged(object, change, fieldsOf(entry['options'])['allowNameChange'] === true);
+      const fields = Array.isArray(change) ? withOperations(withNulls(object.fields), change) : undefined;
+      return isRecord(fields)
+        ? withFields(object, fields)
+        : withDoubts(object, { unknown: [`the result of a patch in ${owner}`] });
+    });
+  }
+  return result;
+}
+
+/** Remembers a former name, by which patches and references may still mean the object. */
+export function withFields(object: GitDocument, fields: Fields): GitDocument {
+  const [before, changed] = [nameOf(object), { ...object, fields }];
+  const { name, namespace } = nameOf(changed);
+  const isSame = name === before.name && namespace === before.namespace;
+  return isSame ? changed : { ...changed, formerly: [...(object.formerly ?? []), before] };
+}
+
+function merged(object: GitDocument, patch: Fields, mayRename: boolean): Objects {
+  if (patch['$patch'] === 'delete') return [];
+  const { apiVersion, kind } = object.fields;
+  const { name, namespace } = nameOf(object);
+  const fields = mergePatch(object.fields, patch);
+  const metadata = { ...fieldsOf(fields['metadata']), ...(!mayRename && { name }), namespace };
+  return [withFields(object, { ...fields, apiVersion, kind, metadata })];
+}
+
+/**
+ * As Kustomize patches a custom resource: maps merge, lists are replaced, null removes a key, and keys without any value go. A new value takes
+ * over the quotes of the old one, so `3` in place of `"a"` is a string.
+ */
+function mergePatch(start: Fields, patch: Fields): Fields {
+  const base = patch['$patch'] === 'replace' ? {} : start;
+  const [result, spellings] = [new Map<string, unknown>(), new Map<string, Spelling>()];
+  for (const key of new Set([...Object.keys(base), ...Object.keys(patch)])) {
+    const [isOld, isNew] = [Object.hasOwn(base, key), Object.hasOwn(patch, key)];
+    const value = (isNew ? patch : base)[key];
+    const isRemoved = value === undefined || (isNew && (value === null || fieldsOf(value)['$patch'] === 'delete'));
+    if (isRemoved || key === '$patch') continue;
+    if (isRecord(value)) {
+      result.set(key, mergePatch(isOld ? fieldsOf(base[key]) : {}, isNew ? value : {}));
+      continue;
+    }
+    const own = spellingOf(isNew ? patch : base, key);
+    const isQuoted = isOld && isNew ? spellingOf(base, key) === true : own === true || looksLikeOtherType(value);
+    result.set(key, isQuoted && own !== true && !Array.isArray(value) ? own : value);
+    spellings.set(key, isQuoted || String(value));
+  }
+  return spelled(Object.fromEntries(result), spellings);
+}
+
+/** RFC 6902. Undefined if an operation fails. */
+function withOperations(start: unknown, operations: readonly unknown[]): unknown {
+  let root = start;
+  for (const { op, path, from, value = null } of operations.map(fieldsOf)) {
+    const [keys, source] = [pointerKeys(path), pointerKeys(from)];
+    const taken = op === 'move' || op === 'copy' ? valueAt(root, source) : value;
+    if (op === 'move') root = edited(root, source, 'remove');
+    if (op === 'test') root = isDeepStrictEqual(valueAt(root, keys) ?? null, value) ? root : undefined;
+    else if (op === 'add' || op === 'move' || op === 'copy') root = edited(root, keys, 'add', taken);
+    else root = op === 'remove' || op === 'replace' ? edited(root, keys, op, value) : undefined;
+    if (root === undefined || taken === undefined) return undefined;
+  }
+  return root;
+}
+
+function pointerKeys(pointer: unknown): readonly string[] {
+  const [, ...keys] = String(pointer).split('/');
+  return keys.map((key) => key.replaceAll('~1', '/').replaceAll('~0', '~'));
+}
+
+function valueAt(root: unknown, keys: readonly string[]): unknown {
+  let value = root;
+  for (const key of keys) {
+    if (Array.isArray(value)) value = value[Number(key)];
+    else value = isRecord(value) && Object.hasOwn(value, key) ? value[key] : undefined;
+  }
+  return value;
+}
+
+/** A copy with one change, or undefined if the path does not lead there. `create` also adds the maps on the way. */
+function edited(
+  node: unknown,
+  [key, ...rest]: readonly string[],
+  how: 'add' | 'replace' | 'remove' | 'create',
+  value?: unknown,
+): unknown {
+  if (key === undefined) return undefined;
+  const old = valueAt(node, [key]);
+  const isLast = rest.length === 0;
+  const inner = isLast ? value : edited(old ?? (how === 'create' ? {} : undefined), rest, how, value);
+  const removes = isLast && how === 'remove';
+  if ((removes ? old : inner) === undefined) return undefined;
+  if (isRecord(node))
+    return removes
+      ? Object.fromEntries(Object.entries(node).filter(([one]) => one !== key))
+      : { ...node, [key]: inner };
+  if (!Array.isArray(node)) return undefined;
+  const inserts = isLast && how === 'add';
+  const index = key === '-' ? node.length : Number(/^\d+$/.exec(key)?.[0]);
+  if (!(index < node.length + Number(inserts))) return undefined;
+  return removes ? node.toSpliced(index, 1) : node.toSpliced(index, inserts ? 0 : 1, inner);
+}
+
+/** Copies a word from one object to others. Ichor applies a replacement that has plain paths, and neither splits nor converts the value. */
+export function withReplacement(objects: Objects, replacement: Fields, owner: string): Objects {
+  const { fieldPath = 'metadata.name', options, ...from } = fieldsOf(replacement['source']);
+  const [source, second] = objects.filter(selector(from));
+  const value = replacement['sourceValue'] ?? valueAt(source?.fields, String(fieldPath).split('.'));
+  const isWord = typeof value === 'string' && /^(?!(?:true|false|null)$)[a-z][\w./:-]*$/i.test(value);
+  const doubt = { unknown: [`the result of a replacement in ${owner}`] };
+  let result = objects;
+  for (const target of listField(replacement, 'targets').map(fieldsOf)) {
+    const isSelected = selector(fieldsOf(target['select']));
+    const rejections = listField(target, 'reject').map((one) => selector(fieldsOf(one)));
+    const { create, delimiter } = fieldsOf(target['options']);
+    const isPlain =
+      isWord && second === undefined && (textField(fieldsOf(options), 'delimiter') ?? delimiter) === undefined;
+    const paths = listField(target, 'fieldPaths').map(String);
+    const replace = (object: GitDocument, path: string): GitDocument => {
+      const keys = path.split('.');
+      const canSet = isPlain && !/[[*]/.test(path) && typeof (valueAt(object.fields, keys) ?? '') === 'string';
+      const fields = canSet ? edited(object.fields, keys, create === true ? 'create' : 'replace', value) : undefined;
+      if (isRecord(fields)) return withDoubts(withFields(object, fields), source);
+      return /^metadata\.(?:labels|annotations)\b/.test(path) ? object : withDoubts(object, doubt);
+    };
+    result = result.map((object) =>
+      isSelected(object) && !rejections.some((rejects) => rejects(object))
+        ? (paths.length === 0 ? ['metadata.name'] : paths).reduce(replace, object)
+        : object,
     );
-}
-
-function patchesOf(document: GitDocument, documents: readonly GitDocument[], files: GitFiles): readonly Patch[] {
-  const { file: owner, fields } = document;
-  const isFlux = isFluxKustomization(document);
-  if (!isFlux && !isKustomizeFile(owner)) return [];
-  const holder = isFlux ? fieldsOf(fields['spec']) : fields;
-  const entries = ['patchesStrategicMerge', 'patches', 'patchesJson6902'].flatMap((key) => listField(holder, key));
-  return entries.flatMap((given) => {
-    const entry = isRecord(given) ? given : { [String(given).includes('\n') ? 'patch' : 'path']: given };
-    const path = textField(entry, 'path');
-    const file = path === undefined ? undefined : resolveInRepository(folderOf(owner), path);
-    const changes = changesIn(textField(entry, 'patch') ?? files.get(file ?? '') ?? '', entry['target']);
-    if (changes.length === 0) return [];
-    const reach = reachOf(isFlux ? textField(holder, 'path') : folderOf(owner), documents);
-    return changes.map((change) => ({ owner, reach, file, ...change }));
-  });
-}
-
-function changesIn(text: string, target: unknown): readonly Pick<Patch, 'target' | 'spec'>[] {
-  const merges = documentsOf('', text);
-  if (merges.length === 0)
-    return new RegExp(String.raw`/spec/(${DECISIVE})\b`).test(text)
-      ? [{ target: fieldsOf(target), spec: undefined }]
-      : [];
-  return merges.flatMap(({ fields }) => {
-    const spec = fieldsOf(fields['spec']);
-    if (!DECISIVE.split('|').some((key) => key in spec)) return [];
-    const { name, namespace } = fieldsOf(fields['metadata']);
-    return { target: isRecord(target) ? target : { kind: fields['kind'], name, namespace }, spec };
-  });
-}
-
-function mayTarget({ target, reach }: Patch, { file, fields }: GitDocument): boolean {
-  if (!KINDS.includes(String(fields['kind'])) || !reach(file)) return false;
-  const own: Fields = { ...fieldsOf(fields['metadata']), kind: fields['kind'] };
-  return ['kind', 'name', 'namespace'].every((key) => {
-    const [wanted, value] = [textField(target, key), textField(own, key)];
-    return wanted === undefined || value === undefined || matches(wanted, value);
-  });
-}
-
-/** Kustomize takes the parts of a target as regular expressions. */
-function matches(pattern: string, value: string): boolean {
-  try {
-    return new RegExp(`^(?:${pattern})$`).test(value);
-  } catch {
-    return false;
   }
-}
-
-function patched(document: GitDocument, patches: readonly Patch[]): GitDocument {
-  if (patches.length === 0) return document;
-  const isAround = (outer: Patch, inner: Patch): boolean => outer.owner === inner.owner || outer.reach(inner.owner);
-  const depth = (patch: Patch): number => patches.filter((other) => isAround(other, patch)).length;
-  const unknown = new Set<string>();
-  let spec = fieldsOf(document.fields['spec']);
-  for (const patch of patches.toSorted((one, other) => depth(other) - depth(one))) {
-    // Overlays that lie side by side belong to different clusters.
-    const isCertain = patches.every((other) => isAround(patch, other) || isAround(other, patch));
-    const hasSelector = 'labelSelector' in patch.target || 'annotationSelector' in patch.target;
-    if (patch.spec === undefined || hasSelector || !isCertain) unknown.add(`the result of a patch in ${patch.owner}`);
-    else spec = mergePatch(spec, patch.spec);
-  }
-  return { ...document, fields: { ...document.fields, spec }, unknown: [...unknown] };
-}
-
-/** As Kustomize patches a custom resource: maps merge, lists are replaced, and null removes a key. */
-function mergePatch(base: Fields, { $patch: directive, ...patch }: Fields): Fields {
-  const merged = new Map(directive === 'replace' ? [] : Object.entries(base));
-  for (const [key, value] of Object.entries(patch)) {
-    if (value === null || fieldsOf(value)['$patch'] === 'delete') merged.delete(key);
-    else merged.set(key, isRecord(value) ? mergePatch(fieldsOf(merged.get(key)), value) : value);
-  }
-  return Object.fromEntries(merged);
+  return result;
 }

@@ -13,9 +13,9 @@ function release(namespace: string, ref: string, more = ''): Record<string, stri
   };
 }
 
-function application(source: string): Record<string, string> {
+function application(source: string, url = 'https://a'): Record<string, string> {
   return {
-    'app.yaml': `{ apiVersion: argoproj.io/v1alpha1, kind: Application, metadata: { name: dns }, spec: { source: { repoURL: "https://a", ${source} } } }`,
+    'app.yaml': `{ apiVersion: argoproj.io/v1alpha1, kind: Application, metadata: { name: dns }, spec: { source: { repoURL: "${url}", ${source} } } }`,
     'charts/own/Chart.yaml': 'name: own',
   };
 }
@@ -38,6 +38,24 @@ test.each([
   ],
   ['an Application', application('chart: coredns, targetRevision: 3.0.0'), {}, { version: '3.0.0' }],
   [
+    "an Application in Argo CD's form for OCI",
+    application('path: ., targetRevision: 3.0.0', 'oci://a/charts/coredns'),
+    {},
+    { version: '3.0.0', source: { chart: 'oci://a/charts/coredns' } },
+  ],
+  [
+    'the whole chart in an OCI URL, whatever `chart` says',
+    application('chart: coredns', 'oci://a/charts/coredns/'),
+    {},
+    { source: { chart: 'oci://a/charts/coredns' } },
+  ],
+  [
+    'a chart in a registry without a scheme',
+    application('chart: coredns', 'a/charts'),
+    {},
+    { source: { chart: 'oci://a/charts/coredns' } },
+  ],
+  [
     'a chart in the repository',
     application('path: charts/own'),
     {},
@@ -51,6 +69,7 @@ test.each([
   ['several charts for dns', TWO],
   ['needs the Secret other', fromSecret('other')],
   ['needs the version of its digest', release('one', 'digest: "sha256:ab"')],
+  ['needs the folder sub of its OCI artifact', application('path: sub', 'oci://a/all')],
 ])('a name is refused: %s', (why, files) => {
   expect(() => find(files)).toThrow(why);
 });

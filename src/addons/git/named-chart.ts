@@ -2,21 +2,19 @@
 import { IchorError } from '../../base/errors.ts';
 import { merge } from '../../base/merge.ts';
 import type { GitReference } from '../recipe.ts';
-import type { GitChart } from './held-chart.ts';
-import { chartsOfCluster, lastPathSegment, type RepositoryCharts } from './repository-charts.ts';
+import { unreadableText, type GitChart, type UnreadableFile } from './held-chart.ts';
+import { chartsOfCluster, lastPathSegment, placeAmong, type RepositoryCharts } from './repository-charts.ts';
 
-/** `path` is the cluster's folder in the repository. Throws `invalid-input` unless there is exactly one complete definition. */
-export function findNamedChart(
-  wanted: GitReference,
-  repository: RepositoryCharts,
-  path?: string,
-  onlyCrds = false,
-): GitChart {
+/** Throws `invalid-input` unless the cluster has exactly one complete definition. */
+export function findNamedChart(wanted: GitReference, repository: RepositoryCharts, onlyCrds = false): GitChart {
   const { name, namespace } = wanted;
-  const named = repository.charts
-    .filter((chart) => chart.name === name || chart.source.release === name)
-    .filter(({ source }) => namespace === undefined || [source.namespace, source.storage].includes(namespace));
-  const all = chartsOfCluster(named, repository, path);
+  const [unreadable] = unreadableFilesOf(wanted, repository);
+  const all = chartsNamed(wanted, repository);
+  if (unreadable !== undefined)
+    fail(
+      `${all.length > 0 ? 'a file that it needs in Git' : 'it may be in a file that'} cannot be read: ${unreadableText(unreadable)}`,
+      unreadable.hint,
+    );
   // A wrapper chart may have several dependencies.
   const namesakes = all.filter(({ source }) => lastPathSegment(source.chart) === name);
   const isOnePlace = new Set(all.map(({ place }) => place)).size === 1;
@@ -28,13 +26,13 @@ export function findNamedChart(
     );
   if (second !== undefined)
     fail(
-      `Git has several charts for ${name}: ${all.map(({ place, source }) => `${lastPathSegment(source.chart)} in ${place}`).join(', ')}`,
+      `Git has several charts for ${name}: ${all.map((one) => `${lastPathSegment(one.source.chart)} in ${placeAmong(one, all)}`).join(', ')}`,
       'Give the item a `namespace` or a `chart`, or set `path` under `gitops`.',
     );
   const chart = { ...found, source: { ...found.source, values: merge(found.source.values, wanted.values ?? {}) } };
   // CRDs hardly depend on values, and the GitOps tool applies them again.
   if (onlyCrds && (chart.version !== undefined || chart.isFolder) && !chart.version?.includes('${')) return chart;
-  const lacking = [...(wanted.values === undefined ? chart.unknown : []), ...openVariables(chart, repository)];
+  const lacking = [...(wanted.values === undefined ? chart.unknown : []), ...openVariables(chart)];
   if (lacking.length > 0)
     fail(
       `${chart.place} needs ${lacking.join(', ')}, which Ichor cannot get from Git`,
@@ -43,12 +41,33 @@ export function findNamedChart(
   return chart;
 }
 
+/** The unreadable files that keep Ichor from knowing this item's chart. */
+export function unreadableFilesOf(wanted: GitReference, repository: RepositoryCharts): readonly UnreadableFile[] {
+  const all = chartsNamed(wanted, repository);
+  if (all.length > 0) return all.flatMap(({ unreadable }) => unreadable ?? []);
+  const likely = repository.opaque.filter(({ file }) => file.includes(wanted.name));
+  return likely.length > 0 ? likely : repository.opaque;
+}
+
+/** The namespace of an unreadable release is unknown. */
+function chartsNamed({ name, namespace }: GitReference, { charts }: RepositoryCharts): readonly GitChart[] {
+  const named = charts.filter((chart) => chart.name === name || chart.source.release === name);
+  const placed = named.filter(
+    ({ source }) => namespace === undefined || [source.namespace, source.storage].includes(namespace),
+  );
+  return chartsOfCluster(placed.length > 0 ? placed : named.filter(({ unreadable }) => unreadable !== undefined));
+}
+
 /** Elsewhere, `{{ … }}` and `${…}` are ordinary values, such as a template for the chart or a line of shell. */
-function openVariables({ place, source, version }: GitChart, { unsetVariables }: RepositoryCharts): readonly string[] {
+function openVariables({ place, source, version, unresolved = [] }: GitChart): readonly string[] {
   const text = JSON.stringify([source, version]);
-  const used = new Set(text.match(/(?<=\$\{)\w+/g));
+  const used = unresolved.filter((expression) => text.includes(JSON.stringify(expression).slice(1, -1)));
+  const names = used.map((expression) => {
+    const name = /^\$\{(\w+)(?:\}|:?=|:-)/.exec(expression)?.[1];
+    return name === undefined ? `the value of ${expression.slice(0, 60)}` : `the variable ${name}`;
+  });
   return [
-    ...[...used].filter((name) => unsetVariables.has(name)).map((name) => `the variable ${name}`),
+    ...new Set(names),
     ...(place.startsWith('ApplicationSet') && text.includes('{{') ? ['the parameters of its generator'] : []),
   ];
 }

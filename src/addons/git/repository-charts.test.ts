@@ -18,6 +18,14 @@ const inline = (spec: object) => ({ patch: stringify(release('net', spec)) });
 const withRef = (ref: object) => ({ 'apps/base/source.yaml': source('net', { url: 'oci://charts.test/net', ref }) });
 const ofMain = (...patches: object[]) => ({ 'apps/main/kustomization.yaml': overlay(...patches) });
 
+const operations = (...list: object[]) => ({ patch: stringify(list), target: { kind: 'HelmRelease' } });
+const ofSync = (spec: object) => ({
+  'clusters/main/apps.yaml': sync('apps', { path: './apps/main', postBuild, ...spec }),
+});
+const settings = (data: object, kind = 'ConfigMap', name = 'settings') => ({ kind, metadata: { name }, data });
+const SEALED = { ...settings({ SIZE: 'ENC[AES256_GCM,data:AA==]' }, 'Secret', 'sealed'), sops: {} };
+const FROM_SEALED = { substituteFrom: [...postBuild.substituteFrom, { kind: 'Secret', name: 'sealed' }] };
+
 /** Two clusters share one base. */
 function chartOf(changes: Record<string, object>, path?: string) {
   const files: Record<string, object> = {
@@ -38,7 +46,7 @@ function chartOf(changes: Record<string, object>, path?: string) {
     files[`apps/${name}/kustomization.yaml`] = overlay();
   }
   const texts = new Map(Object.entries({ ...files, ...changes }).map(([file, value]) => [file, stringify(value)]));
-  const found = findNamedChart({ name: 'net' }, readRepositoryCharts(texts, [], path), path);
+  const found = findNamedChart({ name: 'net' }, readRepositoryCharts(texts, [], path));
   return { version: found.version, ...found.source.values };
 }
 
@@ -66,7 +74,76 @@ test.each([
     { version: '2.0.0' },
   ],
   ['a patch of another release', ofMain({ ...inline({ values: { size: 1 } }), target: { name: 'db.*' } }), {}],
-  ['a JSON patch of the interval', ofMain({ patch: '- { op: remove, path: /spec/interval }' }), {}],
+  ['a JSON patch of the interval', ofMain(operations({ op: 'add', path: '/spec/interval', value: '1h' })), {}],
+  ['a JSON patch of a value', ofMain(operations({ op: 'replace', path: '/spec/values/size', value: 3 })), { size: 3 }],
+  [
+    'a number that is patched over a quoted value',
+    {
+      'apps/main/kustomization.yaml': overlay(
+        { patch: `${stringify(release('net', {})).replace(' {}', '')}  values: { count: "1" }` },
+        inline({ values: { count: 2 } }),
+      ),
+    },
+    { count: '2' },
+  ],
+  ['a quoted variable that is a number', { 'clusters/main/settings.yaml': settings({ HOST: '1' }) }, { host: 1 }],
+  [
+    'the annotation that turns variables off',
+    {
+      'apps/main/kustomization.yaml': {
+        ...overlay(),
+        commonAnnotations: { 'kustomize.toolkit.fluxcd.io/substitute': 'disabled' },
+      },
+    },
+    { host: '${HOST}', size: '${SIZE:=small}' },
+  ],
+  ['a Kustomization without variables', ofSync({ postBuild: undefined }), { host: '${HOST}', size: '${SIZE:=small}' }],
+  [
+    "a component that Flux' Kustomization adds",
+    {
+      ...ofSync({ components: ['../large'] }),
+      'apps/large/kustomization.yaml': { kind: 'Component', patches: [inline({ values: { size: 9 } })] },
+    },
+    { size: 9 },
+  ],
+  [
+    'variables that a parent Kustomization patches in, and that a later one deploys',
+    {
+      'clusters/main/settings.yaml': sync('settings', { path: './settings' }),
+      'settings/kustomization.yaml': { configMapGenerator: [{ name: 'settings', literals: ['HOST=late'] }] },
+      'clusters/main/apps.yaml': sync('all', {
+        path: './syncs',
+        patches: [{ patch: stringify(sync('any', { postBuild })), target: { labelSelector: 'plain notin (true)' } }],
+      }),
+      'syncs/apps.yaml': sync('apps', { path: './apps/main' }),
+    },
+    { host: 'late' },
+  ],
+  [
+    "a Kustomization that deploys the cluster's folder and itself",
+    {
+      ...ofSync({ postBuild: { substitute: { HOST: '${OUTER}' } } }),
+      'clusters/main/self.yaml': sync('self', {
+        path: './clusters/main',
+        postBuild: { substitute: { OUTER: 'outer' } },
+      }),
+    },
+    { host: 'outer' },
+  ],
+  [
+    'a Kustomization of the root of another repository',
+    { 'clusters/main/other.yaml': sync('other', { path: './', sourceRef: { name: 'other' }, targetNamespace: 'b' }) },
+    {},
+  ],
+  [
+    'an optional ConfigMap that only another cluster has',
+    {
+      ...ofMain(inline({ valuesFrom: [{ kind: 'ConfigMap', name: 'more', optional: true }] })),
+      'clusters/staging/more.yaml': settings({ 'values.yaml': 'more: 1' }, 'ConfigMap', 'more'),
+    },
+    {},
+  ],
+  ['an overlay that includes itself', { 'apps/main/kustomization.yaml': { resources: ['.', '../base'] } }, {}],
   [
     "Flux' patch on top of an overlay",
     {
@@ -93,9 +170,22 @@ test.each([
 });
 
 test.each([
-  ['the variable HOST', {}, undefined],
-  ['a patch in apps/staging', { ...OF_STAGING, ...ofMain(inline({ values: { size: 1 } })) }, undefined],
-  ['a patch in apps/main', ofMain({ patch: '- { op: remove, path: /spec/values/size }' }), 'clusters/main'],
+  ['through clusters/staging/apps.yaml', {}, undefined],
+  ['the variable HOST', { 'clusters/main/settings.yaml': settings({}) }, 'clusters/main'],
+  [
+    'the variable SIZE',
+    { ...ofSync({ postBuild: FROM_SEALED }), 'clusters/main/sealed.yaml': SEALED },
+    'clusters/main',
+  ],
+  ['the value of ${HOST%n}', ofMain(inline({ values: { cut: '${HOST%n}' } })), 'clusters/main'],
+  ['a patch in apps/main', ofMain(operations({ op: 'remove', path: '/spec/values/absent' })), 'clusters/main'],
+  ['the file apps/main/gone.yaml', ofMain({ path: 'gone.yaml' }), 'clusters/main'],
+  [
+    '`transformers` in apps/main',
+    { 'apps/main/kustomization.yaml': { ...overlay(), transformers: ['own.yaml'] } },
+    'clusters/main',
+  ],
+  ['the component https://git.test/c', ofSync({ components: ['https://me:token@git.test/c'] }), 'clusters/main'],
   ['the version of its digest', withRef({ digest: 'sha256:0' }), 'clusters/main'],
 ])('%s is named, not guessed', (lacking, changes, path) => {
   expect(() => chartOf(changes, path)).toThrow(lacking);

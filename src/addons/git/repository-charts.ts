@@ -1,20 +1,27 @@
 /** Lists the charts that a GitOps repository declares, and selects those of one cluster. */
-import { texts } from '../../kubernetes/objects.ts';
+import { fieldsOf, textField } from '../../base/record.ts';
 import type { Manifest } from '../../kubernetes/port.ts';
 import { argoCharts } from './argo-charts.ts';
+import { deploymentOf } from './deployment.ts';
 import { fluxCharts } from './flux-charts.ts';
-import { fluxVariables, substituteInFiles, unsetVariables } from './flux-variables.ts';
-import { documentsOf, type GitChart, type GitDocument, type GitFiles } from './held-chart.ts';
+import { folderOf, nameOf, type GitChart, type GitDocument, type GitFiles, type UnreadableFile } from './held-chart.ts';
 import { kustomizeCharts } from './kustomize-charts.ts';
-import { preferReached, reachOf } from './reach.ts';
-import { withPatches } from './kustomize-patches.ts';
+import { Kustomize } from './kustomize.ts';
+import { isUnrelated, withNulls } from './parse.ts';
 
 export interface RepositoryCharts {
   readonly charts: readonly GitChart[];
   readonly documents: readonly GitDocument[];
-  /** The variables that Flux would substitute, and whose values are unknown. */
-  readonly unsetVariables: ReadonlySet<string>;
+  /** The files that the GitOps tool deploys to the cluster. Without its folder, they are all. */
+  readonly deployed: GitFiles;
+  /** The deployed files that cannot be read. */
+  readonly unreadable: readonly UnreadableFile[];
+  /** The unreadable files of which Ichor cannot even tell what they define. */
+  readonly opaque: readonly UnreadableFile[];
 }
+
+/** The CNI and the chain are looked up in the same files. */
+const parsed = new WeakMap<GitFiles, Kustomize>();
 
 /** `supplied` are decrypted Secrets and ConfigMaps that the cluster gets before the charts. `path` is the cluster's folder. */
 export function readRepositoryCharts(
@@ -22,57 +29,63 @@ export function readRepositoryCharts(
   supplied: readonly Manifest[] = [],
   path?: string,
 ): RepositoryCharts {
-  const readDocuments = (from: GitFiles): readonly GitDocument[] => [
-    ...supplied.map(withPlainData),
-    // The Secrets in Git are encrypted.
-    ...documentsIn(from).filter(({ fields }) => fields['kind'] !== 'Secret'),
-  ];
-  const written = readDocuments(files);
-  const isOfCluster = reachOf(path, written);
-  const variables = fluxVariables(written, isOfCluster);
-  const substituted = variables === undefined ? files : substituteInFiles(files, variables);
-  const patched = withPatches(variables === undefined ? written : readDocuments(substituted), substituted, isOfCluster);
-  // Among equally near namesakes, a reference means the cluster's own.
-  const documents = patched.toSorted((one, other) => Number(isOfCluster(other.file)) - Number(isOfCluster(one.file)));
+  const kustomize = parsed.get(files) ?? new Kustomize(files);
+  parsed.set(files, kustomize);
+  const given = supplied.map((fields) => ({ file: '', fields }));
+  const deployment = deploymentOf(kustomize, given, path);
+  const isDeployed = (file: string): boolean => !deployment.hasRoot || deployment.files.has(file);
+  const documents = deployment.documents.map((one) =>
+    withNamespace({ ...one, fields: withNulls(one.fields) }, kustomize),
+  );
+  const kustomizations = [...kustomize.kustomizations.values()].map((one) =>
+    isDeployed(one.file) ? one : { ...one, isForeign: true as const },
+  );
+  const named = documents.filter((one) => nameOf(one).name !== '');
+  const outlined = new Set(named.flatMap(({ unreadable }) => unreadable ?? []));
+  const problems = [...kustomize.problems];
   return {
-    charts: [argoCharts, fluxCharts, kustomizeCharts].flatMap((read) => read(documents, substituted)),
+    charts: [
+      ...argoCharts(documents, files),
+      ...fluxCharts(documents, files),
+      ...kustomizeCharts(kustomizations, files),
+    ],
     documents,
-    unsetVariables: variables === undefined ? new Set() : unsetVariables(files, variables),
+    deployed: new Map([...files].filter(([file]) => isDeployed(file))),
+    unreadable: problems.filter(({ file }) => deployment.files.has(file)),
+    opaque: problems.filter((problem) => !outlined.has(problem) && !isUnrelated(files, problem.file)),
   };
 }
 
-function withPlainData(object: Manifest): GitDocument {
-  if (object.kind !== 'Secret') return { file: '', fields: object };
-  const data = Object.entries(texts(object, 'data')).map(([key, value]) => [
-    key,
-    Buffer.from(value, 'base64').toString(),
-  ]);
-  return { file: '', fields: { ...object, data: Object.fromEntries(data) } };
+/** An object that has no namespace yet gets it in a way that Ichor has not followed. That is most likely the nearest overlay above it. */
+function withNamespace(document: GitDocument, { kustomizations }: Kustomize): GitDocument {
+  const { file, fields } = document;
+  if (fields['kind'] !== 'HelmRelease' || nameOf(document).namespace !== undefined) return document;
+  for (let path = file; path !== ''; path = folderOf(path)) {
+    const namespace = textField(kustomizations.get(folderOf(path))?.fields ?? {}, 'namespace');
+    if (namespace !== undefined)
+      return { ...document, fields: { ...fields, metadata: { ...fieldsOf(fields['metadata']), namespace } } };
+  }
+  return document;
 }
 
-/** The different definitions among `charts` that apply to the cluster whose folder is `path`. */
-export function chartsOfCluster(
-  charts: readonly GitChart[],
-  { documents }: RepositoryCharts,
-  path: string | undefined,
-): readonly GitChart[] {
-  return distinctCharts(charts.length > 1 ? preferReached(charts, reachOf(path, documents)) : charts);
+/** The different definitions among `charts` that apply to the cluster. If none is its own, Ichor cannot follow the way, so all count. */
+export function chartsOfCluster(charts: readonly GitChart[]): readonly GitChart[] {
+  const own = charts.filter(({ isForeign }) => isForeign === undefined);
+  // A repository may declare the same chart twice, for example again in a bootstrap folder.
+  const distinct = new Map<string, GitChart>();
+  for (const chart of own.length > 0 ? own : charts) {
+    const key = JSON.stringify([chart.version, chart.source, chart.unknown, chart.unreadable]);
+    if (!distinct.has(key)) distinct.set(key, chart);
+  }
+  return [...distinct.values()];
+}
+
+/** Names one of several definitions. Clusters that share a base have the same place, and differ in the way there. */
+export function placeAmong(chart: GitChart, all: readonly GitChart[]): string {
+  const isShared = all.some(({ place, through }) => place === chart.place && through !== chart.through);
+  return isShared && chart.through !== undefined ? `${chart.place} through ${chart.through}` : chart.place;
 }
 
 export function lastPathSegment(path: string): string {
   return path.replace(/\/+$/, '').split('/').at(-1) ?? path;
-}
-
-/** Removes duplicates. A repository may declare the same chart twice, for example again in a bootstrap folder. */
-function distinctCharts(charts: readonly GitChart[]): readonly GitChart[] {
-  const keyOf = ({ version, source, unknown }: GitChart): string => JSON.stringify([version, source, unknown]);
-  return charts.filter((chart, index) => charts.findIndex((other) => keyOf(other) === keyOf(chart)) === index);
-}
-
-/** Most files have nothing to do with charts, so a file is parsed only if it matches this pattern. */
-const CHART_FILE_PATTERN =
-  /fluxcd\.io\/|argoproj\.io\/|helmCharts|configMapGenerator|^\s*kind: ['"]?ConfigMap|^namespace:|^(?:resources|components|bases):/m;
-
-function documentsIn(files: GitFiles): readonly GitDocument[] {
-  return [...files].flatMap(([file, text]) => (CHART_FILE_PATTERN.test(text) ? documentsOf(file, text) : []));
 }

@@ -3,13 +3,16 @@
  * arguments: a password goes to a credential helper through the environment, and an SSH key to a temporary ssh-agent.
  */
 import { spawn } from 'node:child_process';
-import { mkdtemp, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
+import { lstatSync, readdirSync } from 'node:fs';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { IchorError, messageOf } from '../../base/errors.ts';
+import { optional } from '../../base/record.ts';
 import { timeoutSignal, wallClock } from '../../base/system.ts';
+import { decodeText, readFileBytes } from '../../base/text-file.ts';
 import { visibleText } from '../../base/visible-text.ts';
-import type { GitFiles } from './held-chart.ts';
+import { pathIn, type GitFiles, type UndecodedFile } from './held-chart.ts';
 import { retryDownload } from '../../base/network-policy.ts';
 
 export interface GitFetchOptions {
@@ -25,30 +28,60 @@ export interface GitFetchOptions {
 }
 
 const FETCH_TIMEOUT_MS = 60_000;
-/** Larger files are skipped, since Helm values and manifests are far smaller. */
-const MAX_FILE_BYTES = 1024 * 1024;
 
 /** Reads the work tree, including uncommitted changes. */
 export async function readCheckout(folder: string): Promise<GitFiles> {
-  const files = new Map<string, string>();
-  const read = async (path: string): Promise<void> => {
-    for (const entry of await readdir(join(folder, path), { withFileTypes: true })) {
-      const place = path === '' ? entry.name : `${path}/${entry.name}`;
-      if (entry.isDirectory() && entry.name !== '.git' && entry.name !== 'node_modules') await read(place);
-      // Skip symlinks, which may point outside the repository.
-      if (!entry.isFile() || !/\.(?:ya?ml|json)$|^Chart\.lock$/.test(entry.name)) continue;
-      const at = join(folder, place);
-      if ((await stat(at)).size <= MAX_FILE_BYTES) files.set(place, await readFile(at, 'utf8'));
+  const paths: string[] = [];
+  const list = (path: string): void => {
+    for (const entry of readdirSync(join(folder, path), { withFileTypes: true })) {
+      if (!entry.isDirectory()) paths.push(pathIn(path, entry.name));
+      else if (entry.name !== '.git' && entry.name !== 'node_modules') list(pathIn(path, entry.name));
     }
   };
   try {
-    await read('');
+    list('');
   } catch (reason) {
     throw new IchorError('not-found', `the checkout ${folder} cannot be read: ${messageOf(reason)}`, {
       hint: 'The path is relative to the cluster file.',
     });
   }
-  return files;
+  return readGitFiles(
+    folder,
+    paths.filter((path) => /\.(?:ya?ml|json)$|(?:^|\/)(?:Chart\.lock|Kustomization)$/.test(path)),
+  );
+}
+
+/** Reads files below `folder`. One that cannot be read fails nothing yet: it is kept with its reason, for whatever turns out to need it. */
+export function readGitFiles(folder: string, paths: readonly string[]): GitFiles {
+  const files = new Map<string, string>();
+  const unreadable = new Map<string, UndecodedFile>();
+  for (const file of paths) {
+    let bytes: Uint8Array | undefined;
+    try {
+      const entry = lstatSync(join(folder, file), { throwIfNoEntry: false });
+      // A link may point outside the repository.
+      if (entry?.isSymbolicLink() === true)
+        throw new IchorError('invalid-input', 'it is a symbolic link, which Ichor does not follow', {
+          hint: 'Replace the link by the file.',
+        });
+      if (entry?.isFile() !== true) continue;
+      bytes = readFileBytes(join(folder, file), 'it');
+      files.set(file, decodeText(bytes, 'it'));
+    } catch (reason) {
+      const why = messageOf(reason);
+      const line = /\bline (\d+) /.exec(why)?.[1];
+      const hint = (reason instanceof IchorError ? reason.hint : undefined) ?? 'Check its permissions.';
+      const problem = {
+        file,
+        why: why.replace(/\bline \d+ /, 'this line '),
+        hint,
+        ...(line && { line: Number(line) }),
+      };
+      const sketch = bytes && Buffer.from(bytes).toString('latin1').replaceAll('\0', '');
+      unreadable.set(file, { problem, ...optional('sketch', sketch) });
+    }
+  }
+  return unreadable.size === 0 ? files : Object.assign(files, { unreadable });
 }
 
 export async function fetchRepository(options: GitFetchOptions, signal: AbortSignal): Promise<GitFiles> {

@@ -7,7 +7,7 @@ import { GitRepository } from '../../../test/support/git-repository.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { ImportNote } from '../../spec/import/note.ts';
 
-type Files = Readonly<Record<string, string>>;
+type Files = Readonly<Record<string, string | Uint8Array>>;
 
 const { files: EXAMPLE } = await homeOps('token');
 const VERSIONS = 'clusterName: home\ntalosVersion: v1.13.9\nkubernetesVersion: v1.36.3\n';
@@ -95,6 +95,19 @@ test.each(['talhelper', 'topf'])(
 
 test.each<{ title: string; files: Files; bootstrap?: object; gitops?: object; lost?: readonly string[] }>([
   { title: 'only HelmReleases', files: EXAMPLE, bootstrap: BY_NAME, gitops: FLUX },
+  {
+    title: 'an unrelated file in Latin-1',
+    files: { ...EXAMPLE, 'rooms.yaml': Buffer.from('# Küche\n', 'latin1') },
+    bootstrap: BY_NAME,
+    gitops: FLUX,
+  },
+  {
+    title: 'a helmfile in Latin-1',
+    files: { ...EXAMPLE, 'helmfile.yaml': Buffer.from(`# Küche\n${templated(NAMES)}`, 'latin1') },
+    bootstrap: BY_NAME,
+    gitops: FLUX,
+    lost: ['helmfile.yaml:1: it is not UTF-8'],
+  },
   {
     title: 'a helmfile whose release is nowhere else',
     files: { ...EXAMPLE, 'helmfile.yaml': templated([...NAMES, 'mirror']) },

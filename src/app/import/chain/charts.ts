@@ -74,7 +74,8 @@ export function crdSourcesFor(
   const leaves = values.flatMap((one) => leavesOf(one));
   // The cluster file can name neither a folder of a remote repository, nor a URL with a login.
   const open = charts.filter(
-    ({ source, isFolder }) => isFolder !== true && !/:\/\/[^/]*@/.test(source.repository ?? source.chart),
+    ({ source, isFolder, unreadable }) =>
+      (isFolder ?? unreadable) === undefined && !/:\/\/[^/]*@/.test(source.repository ?? source.chart),
   );
   return CRD_NEEDS.flatMap((need) => {
     const keys = leaves.filter((leaf) => need.setting.test(leaf.join('='))).map(([key]) => key);

@@ -1,10 +1,8 @@
 /** Reads the Git repository into which a cluster file is imported. */
-import { lstatSync } from 'node:fs';
 import { relative, resolve } from 'node:path';
 import type { GitFiles } from '../../../addons/git/held-chart.ts';
-import { run } from '../../../addons/git/repository.ts';
+import { readGitFiles, run } from '../../../addons/git/repository.ts';
 import { IchorError, messageOf } from '../../../base/errors.ts';
-import { readTextFile } from '../../../base/text-file.ts';
 import type { Host } from '../../environment/host.ts';
 import { findRepositoryRoot } from '../../project/repository.ts';
 
@@ -16,8 +14,6 @@ export interface Clone {
   readonly home: string;
 }
 
-/** Larger files are neither releases nor Secrets. */
-const MAX_FILE_BYTES = 2 ** 20;
 const LIST_FILES = ['-c', 'core.fsmonitor=false', 'ls-files', '-z', '--cached', '--others', '--exclude-standard'];
 
 /** Leaves out what Git ignores. A repository in the user's home directory holds dotfiles, and is not searched. */
@@ -31,14 +27,11 @@ export async function readClone(
     signal.throwIfAborted();
     throw new IchorError('failed', `git cannot list the files of ${root}: ${messageOf(reason)}`);
   });
-  const files = new Map<string, string>();
   const paths = listed.split('\0').toSorted();
-  for (const path of paths) {
-    if (!/\.ya?ml$|Chart\.lock$/.test(path) || /(^|\/)(\.|archived?\/)/.test(path)) continue;
-    const entry = lstatSync(resolve(root, path), { throwIfNoEntry: false });
-    if (entry?.isFile() === true && entry.size <= MAX_FILE_BYTES)
-      files.set(path, readTextFile(resolve(root, path), path));
-  }
+  const files = readGitFiles(
+    root,
+    paths.filter((path) => /\.ya?ml$|Chart\.lock$/.test(path) && !/(^|\/)(\.|archived?\/)/.test(path)),
+  );
   return { files, paths, home: relative(root, folder) };
 }
 

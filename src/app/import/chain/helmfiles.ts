@@ -1,6 +1,7 @@
 /** Finds the helmfiles that bootstrap a cluster. */
 import { basename } from 'node:path';
 import { folderOf } from '../../../addons/git/held-chart.ts';
+import { sketchesOf, textOf } from '../../../addons/git/parse.ts';
 import { IchorError } from '../../../base/errors.ts';
 import { readHelmfile, type HelmfileRelease } from '../../../spec/bootstrap/helmfile.ts';
 import { nearest, type Clone } from './clone.ts';
@@ -20,7 +21,7 @@ const STARTS_CLUSTER =
 
 /** The helmfiles of one folder, in helmfile's own order. Throws `invalid-input` if one cannot be read, or several folders qualify. */
 export function findHelmfiles({ files }: Clone, near: string, refused: readonly string[]): readonly FoundHelmfile[] {
-  const all = [...files].filter(
+  const all = sketchesOf(files).filter(
     ([file, text]) => /helmfile|bootstrap/.test(file) && /^releases:/m.test(text) && !refused.includes(file),
   );
   const folders = new Set(all.filter(([, text]) => STARTS_CLUSTER.test(text)).map(([file]) => folderOf(file)));
@@ -31,7 +32,7 @@ export function findHelmfiles({ files }: Clone, near: string, refused: readonly 
     const read: string[] = [];
     const releases = readHelmfile(file, (path) => {
       read.push(path);
-      return files.get(path);
+      return textOf(files, path);
     });
     return { file, list: basename(file).includes('crd') ? 'crds' : 'releases', releases, read };
   });

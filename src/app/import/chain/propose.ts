@@ -1,5 +1,6 @@
 /** Proposes `bootstrap` for an imported cluster, from the repository around the new file and from what a GitOps tool deploys. */
 import { documentsOf, resolveInRepository, type GitDocument } from '../../../addons/git/held-chart.ts';
+import { readRepositoryCharts } from '../../../addons/git/repository-charts.ts';
 import { IchorError } from '../../../base/errors.ts';
 import { optional, type Fields } from '../../../base/record.ts';
 import type { ImportNote } from '../../../spec/import/note.ts';
@@ -47,10 +48,11 @@ export async function writeWithChain<Written extends CheckedFile>(
   const clone = await unlessUnreadable('the repository', notes, () => readClone?.());
   const files = clone?.files ?? new Map<string, string>();
   const documents = [...files].flatMap(([file, text]) => (RELEVANT_FILE.test(text) ? documentsOf(file, text) : []));
+  const built = await unlessUnreadable('the repository', notes, () => readRepositoryCharts(files));
   const found: Found = {
     kubernetes,
     addons,
-    inGit: deployedCharts(documents, files),
+    inGit: deployedCharts(built?.documents ?? [], files),
     near: `${clone?.home ?? ''}/${name}`,
   };
   for (const refused: string[] = []; ;) {
