@@ -22,6 +22,7 @@ export async function runCheck(this: IchorContext, flags: CheckFlags): Promise<v
     ...(isValid ? await validateConfigs(this, cluster) : await lintConfigsOnly(understood)),
     ...(await expiryFindings(understood)),
     ...(await chainSecretFindings(this, understood)),
+    ...(await checkoutFindings(this, cluster)),
   ]);
   // Skip the live check if the file has errors, since it could contact the wrong machines.
   const canCheckLive = flags.live && cluster !== undefined && !hasErrors(inFile);
@@ -75,6 +76,12 @@ async function chainSecretFindings(context: IchorContext, cluster: Cluster | und
   if (cluster?.bootstrap === undefined) return [];
   const { clearSecretFindings } = await import('../../app/credentials/clear-secrets.ts');
   return clearSecretFindings(context, cluster);
+}
+
+async function checkoutFindings(context: IchorContext, cluster: Cluster | undefined): Promise<readonly Finding[]> {
+  if (cluster?.gitops === undefined) return [];
+  const { unreadableGitFindings } = await import('../../app/project/git-files.ts');
+  return unreadableGitFindings(context, cluster);
 }
 
 /** Validates the configs as Talos would. The cluster file must have no errors. */

@@ -19,6 +19,12 @@ export const BOOTSTRAP_RULES = {
     'Encrypt the file with SOPS, or have Git ignore it.',
     'in-plan',
   ],
+  'git-file-unreadable': [
+    'warning or notice',
+    'A file of the GitOps checkout is not valid YAML or not readable text. It is a warning if the chain or the CNI needs that file.',
+    'Correct the file at the given line.',
+    'advice',
+  ],
   'helmfile-hooks': [
     'notice',
     'A release of a helmfile has `hooks`, which Ichor does not run.',
