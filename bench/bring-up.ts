@@ -3,14 +3,11 @@
  * measured, with a minute for the install. The rest of the run, from machines that wait in maintenance to the last health condition, is the
  * cost of the orchestration itself: keys, looks, calls, and changes that are noticed late.
  */
-import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { parseWorld } from '../src/base/world.ts';
-import { poll } from '../test/support/poll.ts';
-import { ichor, startIchor } from './command.ts';
+import { ichor, inMaintenance, said, startIchor } from './command.ts';
 import type { BenchResult } from './measure.ts';
 import { bringUpSimulated, specOf } from './simulated-cluster.ts';
 
@@ -53,24 +50,4 @@ async function bringUp(size: number, maxPercent: number): Promise<BenchResult> {
 
 function seconds(ms: number): string {
   return `${(ms / 1000).toFixed(1)} s`;
-}
-
-function said(child: ChildProcess, text: string): Promise<void> {
-  return new Promise((resolveSaid, reject) => {
-    let output = '';
-    const look = (chunk: Buffer): void => {
-      output += chunk.toString();
-      if (output.includes(text)) resolveSaid();
-    };
-    child.stdout?.on('data', look);
-    child.stderr?.on('data', look);
-    child.once('close', () => reject(new Error(`the simulator ended: ${output}`)));
-  });
-}
-
-/** Until every machine has booted: power-on is nothing that is orchestrated here. */
-async function inMaintenance(worldFile: string, size: number): Promise<void> {
-  const count = (): number =>
-    existsSync(worldFile) ? Object.keys(parseWorld(readFileSync(worldFile, 'utf8'), worldFile).sockets).length : 0;
-  await poll('the machines to boot', () => count() >= size);
 }

@@ -1,7 +1,10 @@
 /** Runs the built program beside a cluster file, on the simulated machines of `world.json`. */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
+import { existsSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
+import { parseWorld } from '../src/base/world.ts';
+import { poll } from '../test/support/poll.ts';
 import { benchEnvironment } from './measure.ts';
 
 export interface Took {
@@ -34,4 +37,24 @@ export function startIchor(cwd: string, ...words: readonly string[]): ChildProce
     env: { ...benchEnvironment(), XDG_STATE_HOME: join(cwd, 'state') },
     stdio: ['ignore', 'pipe', 'pipe'],
   });
+}
+
+export function said(child: ChildProcess, text: string): Promise<void> {
+  return new Promise((resolveSaid, reject) => {
+    let output = '';
+    const look = (chunk: Buffer): void => {
+      output += chunk.toString();
+      if (output.includes(text)) resolveSaid();
+    };
+    child.stdout?.on('data', look);
+    child.stderr?.on('data', look);
+    child.once('close', () => reject(new Error(`the simulator ended: ${output}`)));
+  });
+}
+
+/** Until every machine has booted: power-on is nothing that is orchestrated here. */
+export async function inMaintenance(worldFile: string, size: number): Promise<void> {
+  const count = (): number =>
+    existsSync(worldFile) ? Object.keys(parseWorld(readFileSync(worldFile, 'utf8'), worldFile).sockets).length : 0;
+  await poll('the machines to boot', () => count() >= size);
 }

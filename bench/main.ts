@@ -4,6 +4,7 @@ import { benchBringUp } from './bring-up.ts';
 import { benchNetboot } from './netboot.ts';
 import { whyNoPlace } from './netboot/place.ts';
 import { benchRender } from './render.ts';
+import { benchRepository } from './repository.ts';
 import { benchRunning } from './running.ts';
 import { benchSmall } from './small.ts';
 import { benchTalos } from './talos.ts';
@@ -20,6 +21,7 @@ const BENCHES: Readonly<Record<string, () => Promise<readonly BenchResult[]>>> =
   render: benchRender,
   'bring-up': benchBringUp,
   running: benchRunning,
+  repository: benchRepository,
   netboot: benchNetboot,
   backup: benchBackup,
   watch: benchWatch,
