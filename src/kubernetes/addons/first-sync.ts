@@ -4,6 +4,7 @@ import type { LiveObject, Manifest, ObjectServer } from '../port.ts';
 import { objectText, referenceOf } from './manifests.ts';
 import { ownerOf } from './owner.ts';
 import { stateOf } from './state.ts';
+import { syncedRevisionsOf, type SyncedRevision } from './synced-revisions.ts';
 
 /** Each kind comes before those that depend on it. */
 const KINDS = [
@@ -21,6 +22,8 @@ export interface FirstSync {
   readonly hasOtherRoot: boolean;
   /** Why no root is in sync. Empty if one is, or if none is expected. */
   readonly unready: readonly string[];
+  /** What the roots have applied. */
+  readonly revisions: readonly SyncedRevision[];
 }
 
 export async function readFirstSync(server: ObjectServer, signal: AbortSignal): Promise<FirstSync> {
@@ -40,6 +43,7 @@ export function firstSyncOf(all: readonly LiveObject[]): FirstSync {
   const starting = hasSynced ? [] : roots.filter(startsSync);
   return {
     hasSynced,
+    revisions: syncedRevisionsOf(roots.filter(appliesRepository), all),
     hasOtherRoot: all.some((one) => startsSync(one) && ownerOf(one).kind !== 'ichor' && isRoot(one)),
     unready: isInSync
       ? []

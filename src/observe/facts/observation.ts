@@ -10,6 +10,7 @@ import type { NetworkUsers } from '../../kubernetes/network-users.ts';
 import type { PausedGitOps } from '../../kubernetes/pause-gitops.ts';
 import type { SuspendedBudget } from '../../kubernetes/drain/suspend.ts';
 import type { AddonObservation, ForeignAddon, RunningProduct } from '../../kubernetes/addons/observe.ts';
+import type { SyncedRevision } from '../../kubernetes/addons/synced-revisions.ts';
 import type { PreviousAddress } from '../../kubernetes/moved-node.ts';
 import type { ManifestStatus, MissingObject } from '../../kubernetes/bootstrap-manifests.ts';
 import type { IchorErrorCode } from '../../base/errors.ts';
@@ -540,6 +541,8 @@ export interface PlatformObservation {
   readonly hasDns?: boolean;
   /** The add-ons of the bootstrap chain that Git owns by now, installed or not. */
   readonly leftToGit?: readonly string[];
+  /** What the roots of Flux or Argo CD have applied, if anything. Certain to be read only in a full observation. */
+  readonly synced?: readonly SyncedRevision[];
 }
 
 export interface KubernetesObservation {

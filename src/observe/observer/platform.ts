@@ -6,6 +6,7 @@ import { foreignAddon, observeAddon, runningAddon } from '../../addons/observe.t
 import { recipesOf, recipeText } from '../../addons/recipes.ts';
 import { messageOf } from '../../base/errors.ts';
 import { rethrowIfNewerFormat } from '../../base/format-version.ts';
+import { readFirstSync } from '../../kubernetes/addons/first-sync.ts';
 import { FROM_GIT, installedAddons } from '../../kubernetes/addons/inventory.ts';
 import {
   listWorkloads,
@@ -104,13 +105,19 @@ export async function readPlatform(
     }),
   );
   const foreignAddons = found.flatMap(({ foreign }) => foreign ?? []);
+  const products = runningProducts(workloads, (workload) => ownerAmong(live, workload));
+  // Without a chain no step depends on the sync, so a failed read leaves the add-ons readable.
+  const isSyncDue = sync === undefined && isForPlan && products.gitOpsTools.length > 0;
+  const { revisions = [] } = (isSyncDue ? await readFirstSync(server, signal).catch(() => undefined) : sync) ?? {};
+  signal.throwIfAborted();
   return {
     addons: found.flatMap(({ own }) => own ?? []),
     ...(foreignAddons.length > 0 && { foreignAddons }),
     ...(leftToGit.length > 0 && { leftToGit }),
+    ...(revisions.length > 0 && { synced: revisions }),
     // Talos creates the Service of its CoreDNS together with the Deployment.
     hasDns: services === undefined ? workloads.some(isDnsServer) : servesClusterDns([...services, ...workloads], dns),
-    ...runningProducts(workloads, (workload) => ownerAmong(live, workload)),
+    ...products,
   };
 }
 

@@ -76,7 +76,7 @@ function fluxSync(namespace: string, values: Tree): readonly unknown[] {
       apiVersion: 'source.toolkit.fluxcd.io/v1',
       kind: 'GitRepository',
       metadata,
-      spec: { url, ...(secretRef.name && { secretRef }) },
+      spec: { url, ref: { name: textAt(sync, 'ref') ?? 'refs/heads/main' }, ...(secretRef.name && { secretRef }) },
     },
     { apiVersion: 'kustomize.toolkit.fluxcd.io/v1', kind: 'Kustomization', metadata, spec },
   ];

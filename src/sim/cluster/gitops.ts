@@ -10,6 +10,8 @@ import { remoteManifests } from './remote-manifests.ts';
 import { mayHaveUnknownWorkloads } from '../../catalog/manifest-urls.ts';
 
 const SYNC_MS = 30_000;
+/** A simulator-only annotation on a GitRepository or an Application: the commit that it has fetched. */
+const COMMIT = 'simulated/commit';
 const NO_DNS = 'no DNS server answers';
 
 export function withSyncStatus(object: KubernetesObject, snapshot: ClusterSnapshot): KubernetesObject {
@@ -28,7 +30,7 @@ export function withSyncStatus(object: KubernetesObject, snapshot: ClusterSnapsh
       ...object,
       metadata: { ...object.metadata, annotations },
       status: isSynced
-        ? { sync: { status: 'Synced' }, health: { status: 'Healthy' } }
+        ? { sync: { status: 'Synced', revision: commitOf(object) }, health: { status: 'Healthy' } }
         : { sync: { status: 'OutOfSync' }, health: { status: 'Missing' } },
     };
   if (kind !== 'GitRepository' && kind !== 'Kustomization') return object;
@@ -46,7 +48,9 @@ export function withSyncStatus(object: KubernetesObject, snapshot: ClusterSnapsh
       status: {
         observedGeneration,
         lastHandledReconcileAt,
-        ...(kind === 'Kustomization' && { lastAppliedRevision: 'main@sha1:simulated' }),
+        ...(kind === 'Kustomization'
+          ? { lastAppliedRevision: revisionOf(sourceOf(object, snapshot)) }
+          : { artifact: { revision: revisionOf(object) } }),
         conditions: [condition('Ready', 'True', 'in sync')],
       },
     };
@@ -76,13 +80,23 @@ function fetchFailure(repository: KubernetesObject, snapshot: ClusterSnapshot): 
   return host && `failed to checkout and determine revision: lookup ${host}: no such host`;
 }
 
+function commitOf(source: KubernetesObject | undefined): string {
+  return textAt(source, 'metadata', 'annotations', COMMIT) ?? 'simulated';
+}
+
+/** flux-operator names a branch by its full ref, and the revision repeats that. */
+function revisionOf(repository: KubernetesObject | undefined): string {
+  const ref = textAt(repository, 'spec', 'ref', 'name') ?? textAt(repository, 'spec', 'ref', 'branch') ?? 'main';
+  return `${ref}@sha1:${commitOf(repository)}`;
+}
+
+function sourceOf(kustomization: KubernetesObject, snapshot: ClusterSnapshot): KubernetesObject | undefined {
+  const name = textAt(kustomization, 'spec', 'sourceRef', 'name');
+  return findInSameNamespace(snapshot, 'GitRepository', kustomization, name);
+}
+
 function sourceFailure(kustomization: KubernetesObject, snapshot: ClusterSnapshot): string | undefined {
-  const source = findInSameNamespace(
-    snapshot,
-    'GitRepository',
-    kustomization,
-    textAt(kustomization, 'spec', 'sourceRef', 'name'),
-  );
+  const source = sourceOf(kustomization, snapshot);
   if (source === undefined) return undefined;
   return fetchFailure(source, snapshot) === undefined
     ? domainFailure(snapshot)
