@@ -1,10 +1,13 @@
 /** Objects as Helm, Flux and Argo CD leave them in a cluster, for tests of what Ichor did not install. */
 import { merge } from '../../src/base/merge.ts';
-import type { Fields } from '../../src/base/record.ts';
+import { fieldsOf, listField, type Fields } from '../../src/base/record.ts';
 import { KindResolver } from '../../src/kubernetes/addons/kinds.ts';
 import { referenceOf } from '../../src/kubernetes/addons/manifests.ts';
-import { encodeHelmRelease } from '../../src/kubernetes/helm-releases.ts';
-import type { Manifest, ObjectServer } from '../../src/kubernetes/port.ts';
+import { encodeHelmRelease, readHelmHistory } from '../../src/kubernetes/helm-releases.ts';
+import type { Manifest, ObjectAddress, ObjectServer } from '../../src/kubernetes/port.ts';
+import { servedKinds } from '../../src/sim/cluster/custom-kinds.ts';
+import { write } from '../../src/sim/cluster/written-objects.ts';
+import { controlPlanes } from '../../src/spec/model.ts';
 import type { OperatorWorld } from './example-world.ts';
 
 const APIS: Readonly<Record<string, string>> = {
@@ -91,27 +94,81 @@ export function ofArgoCd(application: string): Fields {
 }
 
 const MANAGERS = [
-  ['helm.toolkit', 'helm-controller'],
+  ['helm.toolkit', 'helm'],
   ['kustomize.toolkit', 'kustomize-controller'],
   ['tracking-id', 'argocd-controller'],
   ['meta.helm.sh', 'helm'],
 ] as const;
 
-/** Applies each object after its namespace and CRD, as the field manager that its marks name. */
+/** Applies each object after its namespace and CRD, as the field manager that its marks name. helm-controller only adds its labels. */
 export async function install(world: OperatorWorld, objects: readonly Manifest[]): Promise<void> {
   for (const stage of [objects.flatMap(prerequisites), objects]) {
-    await world.withKubernetes((session) => applyAll(session.objects, stage));
+    await world.withKubernetes((session) => applyAll(world, session.objects, stage));
     await world.clock.advance(120_000);
   }
 }
 
-async function applyAll(server: ObjectServer, objects: readonly Manifest[]): Promise<void> {
+async function applyAll(world: OperatorWorld, server: ObjectServer, objects: readonly Manifest[]): Promise<void> {
   for (const one of objects) {
     const address = await new KindResolver(server).addressOf(referenceOf(one));
     if (address === undefined) throw new Error(`the cluster has no kind ${one.kind}`);
     const manager = MANAGERS.find(([mark]) => JSON.stringify(one.metadata).includes(mark))?.[1] ?? 'kubectl';
-    await server.apply(address, one, { manager, force: true });
+    const { labels = {} } = one.metadata;
+    const marks = Object.entries(labels).filter(([key]) => key.startsWith('helm.toolkit'));
+    const rest = Object.fromEntries(Object.entries(labels).filter(([key]) => !key.startsWith('helm.toolkit')));
+    const created = marks.length === 0 ? one : { ...one, metadata: { ...one.metadata, labels: rest } };
+    await server.apply(address, created, { manager, force: true });
+    if (marks.length > 0) await labelAsFlux(world, server, address, Object.fromEntries(marks));
   }
+}
+
+/**
+ * Takes a release over as the real helm-controller does: a new revision that inherits the labels of the last one, and Flux' labels on the
+ * objects, but not on their pod templates.
+ */
+export async function takeOver(world: OperatorWorld, place: string, objects: readonly ObjectAddress[]): Promise<void> {
+  const [namespace = '', name = ''] = place.split('/');
+  const secrets = { apiVersion: 'v1', plural: 'secrets', namespace };
+  await world.withKubernetes(async ({ objects: server }) => {
+    const last = (await readHelmHistory(server, { namespace, name }, {})).at(-1);
+    if (last === undefined) throw new Error(`the cluster has no release ${place}`);
+    const old = await server.get({ ...secrets, name: `sh.helm.release.v1.${name}.v${last.revision}` });
+    for (const [version, status] of [
+      [last.revision, 'superseded'],
+      [last.revision + 1, 'deployed'],
+    ] as const) {
+      const record = encodeHelmRelease({ ...last.record, version, info: { status } }, old?.metadata.labels);
+      await server.apply({ ...secrets, name: record.metadata.name }, record, {
+        manager: 'helm-controller',
+        force: true,
+      });
+    }
+    const labels = { 'helm.toolkit.fluxcd.io/name': name, 'helm.toolkit.fluxcd.io/namespace': namespace };
+    for (const address of objects) await labelAsFlux(world, server, address, labels);
+  });
+}
+
+/** helm-controller keeps the client-side mode of the release, so both it and `helm` own their fields by the operation Update. */
+async function labelAsFlux(
+  world: OperatorWorld,
+  server: ObjectServer,
+  address: ObjectAddress,
+  labels: Fields,
+): Promise<void> {
+  const entries = listField((await server.get(address))?.metadata ?? {}, 'managedFields');
+  const managedFields = entries.map((entry) => ({ ...fieldsOf(entry), operation: 'Update' }));
+  updateAs(world, 'helm-controller', address, { metadata: { labels, managedFields } });
+}
+
+/** A merge patch by this field manager. */
+export function updateAs(world: OperatorWorld, manager: string, address: ObjectAddress, patch: Fields): void {
+  const { simulation, cluster, clock } = world;
+  const kinds = Object.values(simulation.world().clusters).flatMap((one) => servedKinds(one, clock.now()));
+  const kind = kinds.find(({ apiVersion, plural }) => apiVersion === address.apiVersion && plural === address.plural);
+  if (kind === undefined) throw new Error(`the cluster has no ${address.plural}`);
+  simulation.act(controlPlanes(cluster)[0]?.name ?? '', (turn) =>
+    write(turn, { ...address, kind }, { how: 'merge', manager, body: JSON.stringify(patch) }),
+  );
 }
 
 /** The object's namespace and CRD. */

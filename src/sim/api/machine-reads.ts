@@ -17,6 +17,9 @@ import { COMPONENTS } from '../machine/component-config.ts';
 import { startProblem } from '../machine/start-problem.ts';
 import { deviceLog } from '../machine/devices.ts';
 import { logFile } from '../cluster/pod-logs.ts';
+import { storedObjects } from '../cluster/manifests.ts';
+import { crashOf } from '../cluster/workloads.ts';
+import { textAt } from '../machine/tree.ts';
 import { filesOf, foldersOf, modifiedAt } from '../machine/files.ts';
 import type { RunningView } from '../machine/resources/resource.ts';
 import type { TalosEventData } from '../machine/state.ts';
@@ -169,8 +172,20 @@ export interface PodContainer {
   readonly problem?: string | undefined;
 }
 
+/** Containers of the static pods, and of the other pods that crash. */
+export function runningPods(view: RunningView): readonly PodContainer[] {
+  const { cluster, node } = view;
+  const pods = cluster && node ? storedObjects({ ...view, cluster }, 'Pod') : [];
+  const crashing = pods.flatMap((one): readonly PodContainer[] => {
+    const crash = textAt(one, 'spec', 'nodeName') === node?.name ? crashOf(one) : undefined;
+    const pod = `${one.metadata.namespace}/${one.metadata.name}`;
+    return crash ? [{ name: crash.container, pod, problem: crash.line, id: `${pod}:${crash.container}:0` }] : [];
+  });
+  return [...staticContainers(view), ...crashing];
+}
+
 /** Containers of the static pods that run, or have crashed. */
-export function runningPods({ run, network }: RunningView): readonly PodContainer[] {
+function staticContainers({ run, network }: RunningView): readonly PodContainer[] {
   return Object.entries(run.staticPods)
     .filter(([, state]) => state !== 'pulling')
     .map(([name, state]) => {

@@ -12,6 +12,8 @@ import { mayHaveUnknownWorkloads } from '../../catalog/manifest-urls.ts';
 const SYNC_MS = 30_000;
 /** A simulator-only annotation on a GitRepository or an Application: the commit that it has fetched. */
 const COMMIT = 'simulated/commit';
+/** A simulator-only annotation on a HelmRelease: its upgrade fails with this error, and is rolled back. */
+const FAILURE = 'simulated/failure';
 const NO_DNS = 'no DNS server answers';
 
 export function withSyncStatus(object: KubernetesObject, snapshot: ClusterSnapshot): KubernetesObject {
@@ -33,37 +35,70 @@ export function withSyncStatus(object: KubernetesObject, snapshot: ClusterSnapsh
         ? { sync: { status: 'Synced', revision: commitOf(object) }, health: { status: 'Healthy' } }
         : { sync: { status: 'OutOfSync' }, health: { status: 'Missing' } },
     };
-  if (kind !== 'GitRepository' && kind !== 'Kustomization') return object;
+  if (kind !== 'GitRepository' && kind !== 'Kustomization' && (kind !== 'HelmRelease' || 'status' in object))
+    return object;
+  if (isNeverSeen(object)) return { ...object, status: { observedGeneration: -1 } };
+  return { ...object, status: { lastHandledReconcileAt, ...fluxStatus(object, snapshot, isSynced) } };
+}
+
+function fluxStatus(object: KubernetesObject, snapshot: ClusterSnapshot, isSynced: boolean): object {
+  const kind = textAt(object, 'kind');
   const observedGeneration = numberAt(object, 'metadata', 'generation') ?? 1;
-  const condition = (type: string, status: string, message: string): object => ({
+  const condition = (type: string, status: string, message: string, reason?: string): object => ({
     type,
     status,
+    reason,
     message,
     observedGeneration,
   });
-  const failure = kind === 'GitRepository' ? fetchFailure(object, snapshot) : sourceFailure(object, snapshot);
+  const helmError = textAt(object, 'metadata', 'annotations', FAILURE);
+  if (isSynced && helmError !== undefined) {
+    const release = `${object.metadata.namespace}/${object.metadata.name}`;
+    const rollback = `Helm rollback to previous release ${release}.v1 succeeded`;
+    const conditions = [
+      condition('Stalled', 'True', 'Failed to upgrade after 3 attempt(s)', 'RetriesExceeded'),
+      condition('Ready', 'False', rollback, 'RollbackSucceeded'),
+      condition('Released', 'False', `Helm upgrade failed for release ${release}: ${helmError}`, 'UpgradeFailed'),
+      condition('Remediated', 'True', rollback, 'RollbackSucceeded'),
+    ];
+    return { observedGeneration, failures: 3, upgradeFailures: 3, conditions };
+  }
+  const dependency = unreadyDependency(object, snapshot);
+  const failure = dependency ?? (kind === 'GitRepository' ? fetchFailure : sourceFailure)(object, snapshot);
   if (isSynced && failure === undefined)
     return {
-      ...object,
-      status: {
-        observedGeneration,
-        lastHandledReconcileAt,
-        ...(kind === 'Kustomization'
-          ? { lastAppliedRevision: revisionOf(sourceOf(object, snapshot)) }
-          : { artifact: { revision: revisionOf(object) } }),
-        conditions: [condition('Ready', 'True', 'in sync')],
-      },
+      observedGeneration,
+      ...(kind === 'Kustomization' && { lastAppliedRevision: revisionOf(sourceOf(object, snapshot)) }),
+      ...(kind === 'GitRepository' && { artifact: { revision: revisionOf(object) } }),
+      conditions: [condition('Ready', 'True', 'in sync')],
     };
-  const ready = condition('Ready', failure === undefined ? 'Unknown' : 'False', failure ?? 'in progress');
+  const ready =
+    failure === undefined
+      ? condition('Ready', 'Unknown', 'in progress')
+      : condition('Ready', 'False', failure, dependency && 'DependencyNotReady');
   // Flux reports no observed generation until its first success.
-  return {
-    ...object,
-    status: {
-      observedGeneration: -1,
-      lastHandledReconcileAt,
-      conditions: [condition('Reconciling', 'True', 'in progress'), ready],
-    },
-  };
+  return { observedGeneration: -1, conditions: [condition('Reconciling', 'True', 'in progress'), ready] };
+}
+
+/** Flux writes no status for an object that was created suspended. */
+function isNeverSeen(object: KubernetesObject): boolean {
+  return treeAt(object, 'spec')['suspend'] === true && numberAt(object, 'metadata', 'generation') === 1;
+}
+
+/** Only the object's own namespace is searched. `path` ends a cycle. */
+function unreadyDependency(
+  object: KubernetesObject,
+  snapshot: ClusterSnapshot,
+  path: readonly string[] = [],
+): string | undefined {
+  const names = listAt(object, 'spec', 'dependsOn').map((one) => textAt(one, 'name') ?? '');
+  const unready = names.find((name) => {
+    const other = findInSameNamespace(snapshot, textAt(object, 'kind') ?? '', object, name);
+    if (other === undefined || path.includes(name) || isNeverSeen(other)) return true;
+    const hasFailed = textAt(other, 'metadata', 'annotations', FAILURE) !== undefined;
+    return hasFailed || unreadyDependency(other, snapshot, [...path, name]) !== undefined;
+  });
+  return unready && `dependency '${object.metadata.namespace}/${unready}' is not ready`;
 }
 
 /** The error from fetching the repository, if any. Hosts under `.invalid` never resolve (RFC 6761). */

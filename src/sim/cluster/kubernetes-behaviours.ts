@@ -141,6 +141,12 @@ export const KUBERNETES_BEHAVIOURS: readonly Behaviour[] = [
     source: 'fluxcd/source-controller internal/reconcile/reconcile.go; fluxcd/pkg git/options.go',
   },
   {
+    name: 'flux-states',
+    what: 'An object that is created suspended gets no conditions. One whose dependency is not ready is Ready=False. A failed and rolled-back HelmRelease has its cause only in the condition Released. A revision begins with the ref as the GitRepository names it.',
+    mark: 'recorded',
+    source: 'seen on real Talos 1.14.1 with helm-controller 1.6.3, kustomize-controller 1.9.5 and flux-operator 0.56.0',
+  },
+  {
     name: 'gitops-needs-dns',
     what: 'Argo CD and Flux do not sync without a DNS server whose Service has the kubelet’s `clusterDNS`. The stand-in of a DNS chart takes that address from a `clusterIP` in its values. Talos’ own CoreDNS has no Service object. Flux also needs a branch, and with its published manifest the domain cluster.local. A manifest behind an unknown URL is taken to bring a DNS server and CRDs.',
     mark: 'assumed',

@@ -22,6 +22,8 @@ const UNREACHABLE_MS = 300_000;
 const STOP_MS = 2_000;
 /** A simulator-only annotation: how many seconds the pod takes to stop. */
 const STOPS_AFTER_ANNOTATION = 'simulated/stops-after';
+/** A simulator-only annotation: the pod's first container logs this line and exits, again and again. */
+const CRASH_ANNOTATION = 'simulated/exits-with';
 
 type Pods = Readonly<Record<string, Tree>>;
 
@@ -199,7 +201,9 @@ export function workloadPods(snapshot: ClusterSnapshot): readonly KubernetesObje
 /** A stored status overrides the computed one, so that a test can mark a pod unhealthy. */
 function withStatus(snapshot: ClusterSnapshot, pod: KubernetesObject): KubernetesObject {
   const node = snapshot.cluster.kubernetes.nodes[textAt(pod, 'spec', 'nodeName') ?? ''];
-  const isRunning = node !== undefined && isNodeReadyForPod(snapshot, pod, node);
+  const isStarted = node !== undefined && isNodeReadyForPod(snapshot, pod, node);
+  const crash = isStarted ? crashOf(pod) : undefined;
+  const isRunning = isStarted && crash === undefined;
   const { name, namespace, labels = {} } = pod.metadata;
   const image = textAt(listAt(pod, 'spec', 'containers')[0], 'image') ?? '';
   const basePod = podObject(snapshot, node, {
@@ -211,7 +215,17 @@ function withStatus(snapshot: ClusterSnapshot, pod: KubernetesObject): Kubernete
   });
   const over =
     isRunning && hasCompleted(pod, snapshot.now) ? { ...COMPLETED_STATUS, ...probeStatus(snapshot, pod) } : {};
-  return { ...pod, status: { ...treeAt(basePod, 'status'), ...over, ...treeAt(pod, 'status') } };
+  const state = { waiting: { reason: 'CrashLoopBackOff', message: 'back-off 40s restarting failed container' } };
+  const looping = crash && { containerStatuses: [{ name: crash.container, ready: false, restartCount: 3, state }] };
+  return { ...pod, status: { ...treeAt(basePod, 'status'), ...over, ...looping, ...treeAt(pod, 'status') } };
+}
+
+/** The container and the last log line of a pod that is made to crash. */
+export function crashOf(pod: KubernetesObject): { readonly container: string; readonly line: string } | undefined {
+  const line = textAt(pod, 'metadata', 'annotations', CRASH_ANNOTATION);
+  return line === undefined
+    ? undefined
+    : { container: textAt(listAt(pod, 'spec', 'containers')[0], 'name') ?? '', line };
 }
 
 /** A run-once pod runs no code, and succeeds after a few seconds. */
