@@ -3,6 +3,7 @@ import { hasSecondNode } from '../../../observe/facts/kubernetes-nodes.ts';
 import { assertNever, IchorError, messageOf, type IchorErrorCode } from '../../../base/errors.ts';
 import { optional } from '../../../base/record.ts';
 import { monotonic, sleep } from '../../../base/system.ts';
+import { AwaitedPod } from './awaited-pod.ts';
 import type { BudgetHolds } from './budget-holds.ts';
 import type { DisruptionLog } from './disrupted-nodes.ts';
 import { observeBeforeDisruption, type Clearance } from './disruption-gate.ts';
@@ -82,6 +83,7 @@ export class StepRun {
   readonly #ownerWait = new OwnerWait();
   #lastSeen = '';
   readonly #causes: WaitCauses;
+  readonly #awaitedPod: AwaitedPod;
   readonly #bootAnswer: ReturnType<BootServers['follow']> | undefined;
   /** When something was last seen to change. */
   #changedAt: number;
@@ -101,6 +103,7 @@ export class StepRun {
     this.#changedAt = this.#startedAt;
     this.#report = new StepReport(deps.engine, deps.step, deps.kind);
     this.#causes = new WaitCauses(deps.engine.tools, deps.step);
+    this.#awaitedPod = new AwaitedPod(deps.engine.tools);
     // The boot that such a step waits for may have begun before the run.
     const { milestone, preparesPlan } = traitsOf(deps.step);
     const lookBackMs = milestone === 'answers' || preparesPlan === true ? EARLIER_BOOT_MS : 0;
@@ -149,7 +152,8 @@ export class StepRun {
       }
       const known = this.#withBootAnswer(turn.wait);
       const cause = known.isQueued === true ? undefined : await this.#causes.current(this.#latestObservation, signal);
-      const wait = { ...optional('note', this.#causes.bootNote(this.#latestObservation)), ...known };
+      const podNote = await this.#awaitedPod.note(known.what, this.#latestObservation, signal);
+      const wait = { ...optional('note', this.#causes.bootNote(this.#latestObservation) ?? podNote), ...known };
       if (cause?.isFinal === true && !this.#isDue) return this.#report.fail(refusalError(cause));
       const spent = monotonic(engine.clock) - this.#startedAt;
       if (spent >= kind.deadlineMs) return this.#report.fail(this.#deadlineError(wait, spent, cause));

@@ -1,0 +1,60 @@
+/** Explains a wait for a workload by the state and the last log line of one of its pods, since the workload only counts them. */
+import { stripVTControlCharacters } from 'node:util';
+import { monotonic } from '../../../base/system.ts';
+import { visibleText } from '../../../base/visible-text.ts';
+import { readContainerLogs } from '../../../health/gather/pod-logs.ts';
+import { unreadyPodOf, type UnreadyPod } from '../../../kubernetes/unready-pod.ts';
+import { registeredNode } from '../../../observe/facts/kubernetes-nodes.ts';
+import type { Observation } from '../../../observe/facts/observation.ts';
+import { openNode } from '../step/change-node.ts';
+import type { StepTools } from '../step/step-context.ts';
+
+type Tools = Pick<StepTools, 'cluster' | 'clock' | 'reach' | 'kubernetes'>;
+
+/** Also the time before the first query, in which most pods become ready. */
+const QUERY_INTERVAL_MS = 15_000;
+const MAX_QUOTE_LENGTH = 240;
+
+export class AwaitedPod {
+  readonly #tools: Tools;
+  #workload: string | undefined;
+  #askedAt = 0;
+  #note: string | undefined;
+
+  constructor(tools: Tools) {
+    this.#tools = tools;
+  }
+
+  /** Undefined unless the wait is for a workload, named as by `objectText`. A failed query never fails the step. */
+  async note(waitingFor: string, seen: Observation | undefined, signal: AbortSignal): Promise<string | undefined> {
+    const [workload, kind = '', namespace = '', name = ''] =
+      /^(DaemonSet|Deployment|StatefulSet) ([\w.-]+)\/([\w.-]+)/.exec(waitingFor) ?? [];
+    const now = monotonic(this.#tools.clock);
+    if (workload !== this.#workload) [this.#workload, this.#askedAt, this.#note] = [workload, now, undefined];
+    const server = workload === undefined ? undefined : this.#tools.kubernetes?.()?.objects;
+    if (server === undefined || now - this.#askedAt < QUERY_INTERVAL_MS) return this.#note;
+    this.#askedAt = now;
+    const pod = await unreadyPodOf(server, { kind, namespace, name }, { signal }).catch(() => undefined);
+    const line = pod && seen && (await this.#lastLogLine(pod, seen, signal).catch(() => undefined));
+    signal.throwIfAborted();
+    const detail = line ? `; its last log line: ${quote(line)}` : pod?.message && `: ${quote(pod.message)}`;
+    this.#note = pod && `pod ${pod.name}${pod.node ? ` on ${pod.node}` : ''} is ${pod.state}${detail ?? ''}`;
+    return this.#note;
+  }
+
+  /** Asks the node, since the API server serves no logs while the kubelet's certificate waits for an approver. */
+  async #lastLogLine(pod: UnreadyPod, seen: Observation, signal: AbortSignal): Promise<string | undefined> {
+    const { cluster, reach } = this.#tools;
+    const spec = cluster.nodes.find(({ name }) => (registeredNode(name, seen)?.name ?? name) === pod.node);
+    const node = spec && pod.container !== undefined ? await openNode(spec.name, { reach, signal }) : undefined;
+    if (node === undefined) return undefined;
+    const containers = (await node.session.containers(node.options)).filter(({ name }) => name === pod.container);
+    return (await readContainerLogs(node, containers, `${pod.namespace}/${pod.name}`)).at(-1)?.text;
+  }
+}
+
+/** Keeps the end, where Go puts the cause. It cuts only between words, since the redactor would not know a part of a secret. */
+function quote(text: string): string {
+  const line = visibleText(stripVTControlCharacters(text).replaceAll(/\s+/g, ' ').trim());
+  return line.length <= MAX_QUOTE_LENGTH ? line : `…${line.slice(-MAX_QUOTE_LENGTH).replace(/^\S*/, '')}`;
+}
