@@ -1,4 +1,4 @@
-/** Finds the controllers that upgrade Talos or Kubernetes from inside the cluster. What they do was read in their sources, not run. */
+/** Finds the controllers that upgrade Talos or Kubernetes from inside the cluster. What they do was read in their sources; only tuppr's Kubernetes upgrade was also run. */
 import { listField, optional } from '../base/record.ts';
 import { selects } from './label-selector.ts';
 import { map, number, objects, text } from './objects.ts';

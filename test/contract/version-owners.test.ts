@@ -26,7 +26,8 @@ function tuppr(product: string, version: string, phase = 'Completed'): void {
     kind: `${product}Upgrade`,
     metadata: { name },
     spec: { [name]: { version } },
-    status: { phase },
+    // Ready stays True during an upgrade.
+    status: { phase, conditions: [{ type: 'Ready', status: 'True' }] },
   });
 }
 
@@ -103,6 +104,22 @@ test("a new extension waits for tuppr's run, and then the config names its insta
   expect(await world.apply()).toMatchObject({ exit: 0, plan: { differences: [] } });
   expect([meanwhile, callsInTurn(home, 'Upgrade')]).toEqual([[], ['cp-1 Upgrade 1']]);
   expect(JSON.stringify(world.events)).not.toContain('name-installer');
+});
+
+test('a step says at once that it waits for tuppr, and is not announced meanwhile', async () => {
+  tuppr('Kubernetes', 'v1.36.4', 'Upgrading');
+  const stop = new AbortController();
+  const world = await edited(`${fileAt('v1.13.7', 'v1.36.4')}${EXTENSION}`);
+  home.clock.setTimer(5 * MINUTE, () => stop.abort());
+  await world.apply(stop.signal);
+  tuppr('Kubernetes', 'v1.36.3');
+  const held = world.events.find((event) => event.kind === 'step-waiting' && event.what.includes('tuppr'))?.step;
+
+  expect(
+    world.events.filter(({ step, kind }) => step === held && /^step-(started|progress)$/.test(kind)),
+  ).toMatchObject([
+    { kind: 'step-progress', message: expect.stringMatching(/^waiting for tuppr to finish its Kubernetes upgrade/) },
+  ]);
 });
 
 test('a stuck run holds a reboot but no rollback, after which `apply` corrects the installer', async () => {

@@ -214,6 +214,7 @@ export class StepRun {
     const { step, kind, engine } = this.#deps;
     // A node that this step has begun to disrupt is finished first.
     const hasBegun = this.#observationBeforeCall !== undefined && !this.#isAtGate;
+    const wasHeld = this.#ownerWait.isWaiting;
     const held = hasBegun ? undefined : this.#ownerWait.judge(step, observation, engine.tools.confirmed);
     const judgement = held ?? kind.judge(step, observation, this.#observationBeforeCall, this.#acceptedCalls);
     const unsteady = this.#steadiness.whyNotYet(judgement, monotonicTime(observation));
@@ -244,7 +245,10 @@ export class StepRun {
         };
       case 'pending': {
         // Do not announce a step that is waiting for its turn: it would seem to have started.
-        if (judgement.isDue !== true || !countsTowardDisruptionLimit(step, observation)) this.#report.start();
+        if (held === undefined && (judgement.isDue !== true || !countsTowardDisruptionLimit(step, observation)))
+          this.#report.start();
+        // Logs omit waits, and this one may take an hour.
+        if (held !== undefined && !wasHeld) this.#report.progress(`waiting for ${judgement.waitingFor}`);
         const accepted = this.#acceptedCalls;
         this.#isDue = judgement.isDue === true;
         // The user has done the manual task, so the step may make another call.
