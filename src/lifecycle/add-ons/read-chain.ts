@@ -6,6 +6,7 @@ import { recipeFromGit, recipesOf } from '../../addons/recipes.ts';
 import type { AddonSources } from '../../addons/sources.ts';
 import { servedApis } from '../../kubernetes/addons/kinds.ts';
 import { valueOf, type PlatformObservation } from '../../observe/facts/observation.ts';
+import { hasEtcd } from '../../observe/facts/node-state.ts';
 import { configOf, configuredDns } from '../../render/configured.ts';
 import { leavesCniToUser } from '../../spec/bootstrap/roles.ts';
 import type { Finding } from '../../spec/finding.ts';
@@ -131,6 +132,8 @@ async function startForecast(
 
 /** Gives the planner what rendering the chain shows for the observed cluster. */
 export async function withChainFindings(deps: RunDeps, input: PlanInput, signal: AbortSignal): Promise<PlanInput> {
-  const { platform } = input.observation;
+  const { platform, nodes } = input.observation;
+  // A cluster whose add-ons cannot be read for a moment is not a new one. Nothing shows that an item is due, and no finding could stop its run.
+  if (platform?.kind === 'unread' && nodes.some(hasEtcd)) return input;
   return { ...input, chainFindings: await readChainFindings(deps, platform && valueOf(platform), signal) };
 }
