@@ -171,6 +171,7 @@ function installStep(
   const isAlreadyApplied = isApplied(wanted, state);
   const isUnseen = observation.platform?.kind === 'unread' && mayClusterExist(draft);
   const joining = isCni && isAlreadyApplied ? joiningNodes(draft) : [];
+  if (isCni && isAlreadyApplied && joining.length === 0 && isOthersRollout(state, observation)) return undefined;
   const step = installAddon.make(draft, {
     item: recipe.name,
     args: {
@@ -201,6 +202,12 @@ function installStep(
     estimateMs: runsNoPods(recipe) ? ESTIMATES_MS.applyObjects : ESTIMATES_MS.installAddon,
   });
   return joining.length === 0 && installAddon.judge(step, observation).kind === 'done' ? undefined : step;
+}
+
+/** A CNI that has another owner, and has given every node a network, leaves a plan nothing to wait for or to test. */
+function isOthersRollout({ foreign, isLeftToGit }: AddonState, { kubernetes }: Observation): boolean {
+  const nodes = valueOf(kubernetes)?.nodes ?? [];
+  return (foreign !== undefined || isLeftToGit === true) && nodes.length > 0 && nodes.every(({ ready }) => ready);
 }
 
 /** In a chain, the CNI's other pods may need what comes later: Hubble Relay needs DNS, and perhaps a certificate from cert-manager. */
