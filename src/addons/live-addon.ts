@@ -28,6 +28,8 @@ export interface LiveAddon {
   readonly released: readonly AddonObject[];
   /** The objects that Ichor applies without Helm. */
   readonly plain: readonly AddonObject[];
+  /** The live objects that decide who owns the add-on, such as its workloads. */
+  readonly core: readonly LiveObject[];
   /** The add-on's owner, if that is not Ichor. Also undefined if the add-on is not installed. */
   readonly otherOwner: Owner | undefined;
   readonly version: string | undefined;
@@ -72,7 +74,7 @@ export async function readLiveAddon(server: ObjectServer, query: AddonQuery, sig
     main && release === undefined && hasUnversionedManifests(recipe)
       ? workloadVersion(main)
       : runningVersion({ ...addon, otherOwner }, core);
-  return { ...addon, otherOwner, version };
+  return { ...addon, core: [...new Map(core.map((live) => [live.metadata.uid, live])).values()], otherOwner, version };
 }
 
 /** Looks up the live object for each manifest. As in Helm, the namespace defaults to the release's. */
@@ -150,7 +152,7 @@ export function isOwnObject({ name, inventory }: Pick<LiveAddon, 'name' | 'inven
 
 /** A GitOps tool owns the add-on if it manages any core object. Otherwise the author of the last Helm revision owns it. */
 function findOtherOwner(
-  addon: Omit<LiveAddon, 'otherOwner' | 'version'>,
+  addon: Omit<LiveAddon, 'core' | 'otherOwner' | 'version'>,
   core: readonly LiveObject[],
 ): Owner | undefined {
   const { inventory, latest } = addon;
@@ -173,7 +175,7 @@ function findOtherOwner(
 
 /** The installed version. Argo CD and kustomize leave a stale Helm record behind, so for them the version is read from the workloads. */
 function runningVersion(
-  { inventory, release, latest, otherOwner }: Omit<LiveAddon, 'version'>,
+  { inventory, release, latest, otherOwner }: Omit<LiveAddon, 'core' | 'version'>,
   core: readonly LiveObject[],
 ): string | undefined {
   const recorded = inventory?.title.split(' ')[1];

@@ -21,7 +21,7 @@ import {
   rollsOutAutomatically,
   type ConfigReader,
 } from '../kubernetes/addons/stale-pods.ts';
-import { stateOf } from '../kubernetes/addons/state.ts';
+import { unreadyLines } from '../kubernetes/addons/state.ts';
 import { texts } from '../kubernetes/objects.ts';
 import type { ObjectServer, FieldConflict } from '../kubernetes/port.ts';
 import { isOwnObject, type AddonObject, type LiveAddon } from './live-addon.ts';
@@ -86,10 +86,7 @@ export async function observeAddon(
     proved: inventory.proved ?? [],
     size: otherOwner === undefined ? objects.length : handedOver.length,
     missing: objects.filter(isMissing).map(({ reference }) => objectText(reference)),
-    unready: live.flatMap((object) => {
-      const state = stateOf(object);
-      return state.kind === 'current' ? [] : `${objectText(referenceOf(object))}: ${state.why}`;
-    }),
+    unready: unreadyLines(live),
     handedOver,
     ...Object.fromEntries(Object.entries(details).filter(([, list]) => list.length > 0)),
   };
@@ -131,6 +128,7 @@ export function foreignAddon(addon: LiveAddon, recipe: Recipe | undefined): Fore
   return {
     ...runningAddon(addon),
     owner: ownerText(otherOwner),
+    unready: unreadyLines(addon.core),
     changes: releaseChanges(recipe, addon),
     ignored: [
       ...(isOtherVersion(version, recipe.written?.version) ? [`version ${recipe.written?.version}`] : []),

@@ -25,6 +25,8 @@ export const condition = z.looseObject({
   evidence: z.array(text),
   nodes: z.array(text).optional(),
   isNotChecked: z.literal(true).optional(),
+  isInProgress: z.literal(true).optional(),
+  unsynced: z.array(z.looseObject({ object: text, state: text, why: text })).optional(),
   hint: text.optional(),
 });
 

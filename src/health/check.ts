@@ -29,6 +29,8 @@ export interface HealthInput {
    * until the cluster is healthy.
    */
   readonly isThorough?: boolean;
+  /** Milliseconds since the epoch, to tell work in progress from a stall. */
+  readonly now?: number;
   readonly signal: AbortSignal;
 }
 

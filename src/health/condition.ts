@@ -1,4 +1,5 @@
 /** A named health condition and its state: what `status` and the end of every run print (Talos' `pkg/conditions`). */
+import type { UnsyncedObject } from '../kubernetes/addons/sync-state.ts';
 
 /** The stages of cluster start-up, in order; each needs the earlier ones. `parts` covers images, hardware and features. */
 export type ConditionStage = 'talos-api' | 'kubernetes-api' | 'ready' | 'parts';
@@ -25,6 +26,10 @@ export interface Condition {
   readonly explainedNodes?: readonly string[];
   /** The lines of `evidence` about objects that are not in the wanted state. */
   readonly unmet?: readonly string[];
+  /** The objects of Flux and Argo CD that are not in sync, or are suspended. */
+  readonly unsynced?: readonly UnsyncedObject[];
+  /** A `waiting` condition that needs no attention, since a controller is still at work on it. */
+  readonly isInProgress?: true;
   /** True if the check ran on no node at all. */
   readonly isNotChecked?: true;
   /** The suggested fix, if known. */

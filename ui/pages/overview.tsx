@@ -42,6 +42,7 @@ export function Overview({ summary }: { readonly summary: ClusterSummary }) {
           <NodeTable nodes={cluster.nodes} />
           <Usage cluster={name} />
           <Addons addons={cluster.addons} />
+          <GitOps synced={cluster.synced} unsynced={cluster.unsynced} />
           <Checks checks={cluster.checks} />
         </>
       )}
@@ -214,6 +215,39 @@ function Addons({ addons }: Pick<ClusterView, 'addons'>) {
       textOf={({ name, version, owner, word }) => `${name} ${version} ${owner} ${word}`}
       empty={addons === undefined ? 'The add-ons cannot be read now.' : 'No add-on of the cluster file is installed.'}
     />
+  );
+}
+
+function GitOps({ synced, unsynced }: Pick<ClusterView, 'synced' | 'unsynced'>) {
+  return (
+    <>
+      {synced.length > 0 && (
+        <Table
+          title="GitOps"
+          items={synced}
+          columns={[
+            ['Tool', ({ tool }) => tool, 'name tight'],
+            ['Source', ({ source }) => source, 'mono'],
+            ['Synced', (row) => row.synced, 'mono'],
+          ]}
+          textOf={(row) => `${row.tool} ${row.source} ${row.synced}`}
+          empty=""
+        />
+      )}
+      {unsynced.length > 0 && (
+        <Table
+          title="Objects not in sync"
+          items={unsynced}
+          columns={[
+            ['Object', ({ object }) => object, 'name'],
+            ['State', (one) => <State of={one} />],
+            ['Reason', ({ why }) => why],
+          ]}
+          textOf={({ object, word, why }) => `${object} ${word} ${why}`}
+          empty=""
+        />
+      )}
+    </>
   );
 }
 

@@ -28,13 +28,17 @@ export function addonRows({ platform }: Observation): readonly AddonRow[] {
         tone: state === 'ready' ? 'good' : 'warning',
       };
     }),
-    ...foreignAddons.map(({ name, version = '-', owner }): AddonRow => ({
-      name,
-      version,
-      owner,
-      state: "the cluster file's values have no effect",
-      tone: 'idle',
-    })),
+    ...foreignAddons.map(({ name, version = '-', owner, unready = [], ignored }): AddonRow => {
+      // The values of a chain's item are meant for its first install only.
+      const isIgnored = ignored.length > 0 && !leftToGit.includes(name);
+      return {
+        name,
+        version,
+        owner,
+        state: `${unready.length === 0 ? 'ready' : 'not ready'}${isIgnored ? ", the file's values have no effect" : ''}`,
+        tone: unready.length === 0 ? 'good' : 'warning',
+      };
+    }),
   ];
 }
 

@@ -59,7 +59,8 @@ function renderWait(ms: number, expectedMs: number): string {
 }
 
 /** Shows a temporary failure as "not yet", since the run is still waiting for the condition. */
-function conditionWord({ state, isLasting: isForGood }: Condition): string {
+function conditionWord({ state, isLasting: isForGood, isInProgress }: Condition): string {
+  if (isInProgress) return 'in progress';
   if (state === 'succeeded') return 'OK';
   return state === 'failed' && isForGood !== true ? 'not yet' : state;
 }

@@ -8,6 +8,9 @@ import { isOutdated, outdatedSecrets } from '../../observe/facts/bundle-state.ts
 import { controlPlanes } from '../../spec/model.ts';
 import type { Cause, Fault } from '../../health/diagnose.ts';
 import { listedCauses } from '../views/conditions.ts';
+import { unsyncedIn } from '../views/gitops.ts';
+import { remedyText } from '../../health/remedy.ts';
+import { gitopsNotInSync, syncFaults } from '../../health/rules/kubernetes/gitops-not-in-sync.ts';
 
 /** The alerts that a poll can raise. Actors add their own. */
 export const PROBLEMS = {
@@ -72,12 +75,20 @@ export function canResolveProblem(
   if (name === 'BackupOld') return result.backups.kind === 'read';
   if (name === 'EtcdNearlyFull')
     return result.evidence.nodes.some((one) => one.name === node && one.etcd !== undefined);
-  if (['GitOpsNotInSync', 'RunUnfinished', 'ProblemFound'].includes(name))
-    return isUp && result.evidence.kubernetes !== undefined;
+  if (name === 'GitOpsNotInSync') return isSyncFaultOver(result, subject);
+  if (['RunUnfinished', 'ProblemFound'].includes(name)) return isUp && result.evidence.kubernetes !== undefined;
   if (name === 'NodeNotReady') return isUp && seen?.facts.kubernetesNode.kind === 'read';
   if (name === 'CheckFailed') return isUp && result.conditions.find((one) => one.name === subject)?.state !== 'running';
   if (name === 'Drift') return isUp && (seen?.facts.config ?? result.observation.kubernetes).kind === 'read';
   return isUp || !['NodeDown', 'CertificateExpiring'].includes(name);
+}
+
+/** An object that is being tried again may still fail, and a check that could not list the objects proves nothing. */
+function isSyncFaultOver({ conditions }: PollResult, subject: string | undefined): boolean {
+  const isChecked = conditions.some(
+    ({ name, state }) => name === 'gitops' && state !== 'running' && state !== 'failed',
+  );
+  return isChecked && !unsyncedIn(conditions).some(({ object, state }) => object === subject && state !== 'suspended');
 }
 
 export function isUnreachable({ observation }: PollResult): boolean {
@@ -116,8 +127,21 @@ function problemsIn(result: PollResult, file: string, hasRollout: boolean): read
   const covered = new Set(visible.map(({ cause }) => cause));
   return [
     ...visible,
+    ...syncProblems(result),
     ...listedCauses(result.causes).flatMap((cause) => causeProblems(result, cause, { file, covered })),
   ];
+}
+
+/** Each failed object has its own alert, so that a standing one hides no later one. The causes name only the first few. */
+function syncProblems({ conditions }: PollResult): readonly PollProblem[] {
+  return syncFaults(conditions).map(({ subject, line, remedy }) => ({
+    name: 'GitOpsNotInSync',
+    subject,
+    cause: gitopsNotInSync.id,
+    severity: 'warning',
+    summary: `${gitopsNotInSync.title}: ${line}`,
+    fix: remedyText(remedy),
+  }));
 }
 
 /** Finds the error-level cause that matches `isFault`, directly or through a consequence. */
@@ -132,7 +156,6 @@ const ALERTS: Readonly<Record<string, PollProblem['name']>> = {
   'backup-old': 'BackupOld',
   'backups-unreadable': 'BackupsUnreadable',
   'etcd-nearly-full': 'EtcdNearlyFull',
-  'gitops-not-in-sync': 'GitOpsNotInSync',
   'run-unfinished': 'RunUnfinished',
   'cni-migration-unfinished': 'RunUnfinished',
   'kubernetes-upgrade-unfinished': 'RunUnfinished',

@@ -22,6 +22,7 @@ import { toPublished } from '../../observe/inventory/published.ts';
 import { selectNodes } from '../../app/project/cluster-file.ts';
 import { isHealthy } from '../../health/health.ts';
 import { renderAddons } from '../terminal/addon-table.ts';
+import { renderGitOps } from '../terminal/gitops-table.ts';
 
 export async function runStatus(this: IchorContext, flags: StatusFlags): Promise<void> {
   const cluster = await requireCluster(this, flags.file);
@@ -114,6 +115,8 @@ async function show(
     if (workloads !== undefined) printProse(context, `\n${workloads}`);
     const addons = renderAddons(observation);
     if (addons !== undefined) printProse(context, `\n${addons}`);
+    const gitOps = renderGitOps(observation, conditions);
+    if (gitOps !== undefined) printProse(context, `\n${gitOps}`);
     const disks = renderDisks(nodes, { observation: seen, plan }, colours);
     if (disks !== undefined) printProse(context, `\n${disks}`);
     const unfinished = renderBoots(unfinishedBoots(ofNodes, seen), wallClock.now());

@@ -40,11 +40,11 @@ export function renderCondition(condition: Condition, colours: Colours): string 
   return renderLine(condition, `${condition.title}: ${condition.message}`, colours);
 }
 
-function renderLine({ state, hint }: Condition, text: string, colours: Colours): string {
+function renderLine({ state, hint, isInProgress }: Condition, text: string, colours: Colours): string {
   const mark = {
     succeeded: colours.green('✓'),
     failed: colours.red('✗'),
-    waiting: colours.yellow('!'),
+    waiting: isInProgress ? colours.cyan('●') : colours.yellow('!'),
     running: colours.cyan('●'),
     skipped: colours.dim('-'),
   }[state];

@@ -3,7 +3,7 @@ import { map, objects, text } from '../objects.ts';
 import type { LiveObject, Manifest, ObjectServer } from '../port.ts';
 import { objectText, referenceOf } from './manifests.ts';
 import { ownerOf } from './owner.ts';
-import { stateOf } from './state.ts';
+import { isSuspended, stateOf, unreadyLines } from './state.ts';
 import { syncedRevisionsOf, type SyncedRevision } from './synced-revisions.ts';
 
 /** Each kind comes before those that depend on it. */
@@ -35,20 +35,18 @@ export function firstSyncOf(all: readonly LiveObject[]): FirstSync {
   const hasSynced = all.filter(appliesRepository).some(hasApplied);
   const roots = all.filter(isRoot);
   const isInSync = roots.filter(appliesRepository).some((root) => stateOf(root).kind === 'current');
-  const reasons = roots.flatMap((root) => {
-    const state = stateOf(root);
-    return state.kind === 'current' ? [] : `${objectText(referenceOf(root))}: ${state.why}`;
-  });
   // A new FluxInstance has no status, and so looks ready before its operator has made the Kustomization.
   const starting = hasSynced ? [] : roots.filter(startsSync);
   return {
     hasSynced,
     revisions: syncedRevisionsOf(roots.filter(appliesRepository), all),
     hasOtherRoot: all.some((one) => startsSync(one) && ownerOf(one).kind !== 'ichor' && isRoot(one)),
-    unready: isInSync
-      ? []
-      : [...reasons, ...starting.map((root) => `${objectText(referenceOf(root))}: nothing is synced yet`)],
+    unready: isInSync ? [] : [...unreadyLines(roots), ...starting.map(notStartedLine)],
   };
+}
+
+function notStartedLine(root: LiveObject): string {
+  return `${objectText(referenceOf(root))}: ${isSuspended(root) ? 'it is suspended, so ' : ''}nothing is synced yet`;
 }
 
 /** True for the kinds that become ready only once the repository can be fetched. */

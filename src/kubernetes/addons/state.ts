@@ -1,6 +1,7 @@
 /** Whether an object is ready, by the rules of kstatus, which Flux uses and Argo CD resembles. */
 import { map, number, objects, text } from '../objects.ts';
 import type { LiveObject } from '../port.ts';
+import { objectText, referenceOf } from './manifests.ts';
 
 export type ObjectState =
   | { readonly kind: 'current' }
@@ -21,16 +22,47 @@ export function stateOf(object: LiveObject): ObjectState {
   return { ...state, why: state.why.replaceAll(/\s+/g, ' ').trim().replace(/:$/, '') };
 }
 
+/** True for an object of Flux or Argo CD that its controller leaves alone. Its status is frozen, or was never written. */
+export function isSuspended(object: LiveObject): boolean {
+  if (object.kind === 'Application')
+    return object.metadata.annotations?.['argocd.argoproj.io/skip-reconcile'] === 'true';
+  return object.apiVersion.includes('.toolkit.fluxcd.io/') && map(object, 'spec')['suspend'] === true;
+}
+
+/** The condition, unless it describes an earlier generation of the object. */
+export function currentCondition(object: LiveObject, type: string): Condition | undefined {
+  const generation = number(map(object, 'metadata'), 'generation');
+  const found = conditionOf(map(object, 'status'), type);
+  return (found?.generation ?? generation) === generation ? found : undefined;
+}
+
+/** Why a HelmRelease has failed. After a rollback, Ready says only that the rollback succeeded, and Stalled counts the attempts. */
+export function releaseFailure(object: LiveObject): string | undefined {
+  if (object.kind !== 'HelmRelease' || currentCondition(object, 'Ready')?.status === 'True') return undefined;
+  const results = ['Released', 'TestSuccess'].map((type) => currentCondition(object, type));
+  return results.find((result) => result?.status === 'False')?.text;
+}
+
+/** The error for which Argo CD cannot compare or sync an Application. */
+export function argoError(object: LiveObject): string | undefined {
+  const conditions = objects(map(object, 'status')['conditions']);
+  return text(conditions.find((one) => text(one, 'type')?.endsWith('Error')) ?? {}, 'message');
+}
+
 function reportedState(object: LiveObject): ObjectState {
   const status = map(object, 'status');
-  if (object.metadata['deletionTimestamp'] !== undefined) return progressing('it is being deleted');
+  const ready = currentCondition(object, 'Ready');
+  const isFailing = ready?.status === 'False';
+  if (object.metadata['deletionTimestamp'] !== undefined)
+    return progressing(`it is being deleted${isFailing ? `: ${ready.text}` : ''}`);
+  const stalled = conditionOf(status, 'Stalled');
+  const cause = releaseFailure(object);
+  if (cause !== undefined) return { kind: stalled?.status === 'True' ? 'failed' : 'progressing', why: cause };
   const [generation, observed] = [number(map(object, 'metadata'), 'generation'), number(status, 'observedGeneration')];
   // A failing Flux object keeps an old `observedGeneration` and Reconciling=True, and gives its reason only in Ready.
-  const ready = conditionOf(status, 'Ready');
-  const isFailing = ready?.status === 'False' && (ready.generation ?? generation) === generation;
+  const isSeen = isFailing || (ready?.status === 'Unknown' && ready.generation !== undefined);
   if (observed !== undefined && generation !== undefined && observed !== generation)
-    return progressing(isFailing ? ready.text : 'its controller has not seen the latest change yet');
-  const stalled = conditionOf(status, 'Stalled');
+    return progressing(isSeen ? ready.text : 'its controller has not seen the latest change yet');
   if (stalled?.status === 'True') return { kind: 'failed', why: stalled.text };
   const reconciling = conditionOf(status, 'Reconciling');
   if (reconciling?.status === 'True') return progressing((isFailing ? ready : reconciling).text);
@@ -71,14 +103,41 @@ function daemonSet(_: LiveObject, status: Json): ObjectState {
 }
 
 /** The state of an Argo CD Application, which has no Ready condition. */
-function application(_: LiveObject, status: Json): ObjectState {
+function application(object: LiveObject, status: Json): ObjectState {
   const [sync, health] = [text(map(status, 'sync'), 'status'), text(map(status, 'health'), 'status')];
-  if (sync === 'Synced' && health === 'Healthy') return CURRENT;
-  const trouble = objects(status['conditions']).find((condition) => (text(condition, 'type') ?? '').endsWith('Error'));
+  // Suspended is the health of a CronJob or Deployment that Git has paused.
+  if (sync === 'Synced' && (health === 'Healthy' || health === 'Suspended')) return CURRENT;
   const operation = map(status, 'operationState');
-  const why = text(trouble ?? {}, 'message') ?? text(operation, 'message') ?? 'no sync has finished yet';
+  const why =
+    argoError(object) ?? argoResourceCause(status) ?? text(operation, 'message') ?? 'no sync has finished yet';
   if (['Error', 'Failed'].includes(text(operation, 'phase') ?? '')) return { kind: 'failed', why };
   return progressing(`sync ${sync ?? 'Unknown'}, health ${health ?? 'Unknown'}: ${why}`);
+}
+
+/** The first resource that failed to sync, is unhealthy or still differs. The message of the operation may only say that it succeeded. */
+function argoResourceCause(status: Json): string | undefined {
+  const line = (one: Json, why = ''): string =>
+    `${text(one, 'kind')} ${[text(one, 'namespace'), text(one, 'name')].filter(Boolean).join('/')}: ${why}`;
+  const operation = map(status, 'operationState');
+  const failed = objects(map(operation, 'syncResult')['resources']).find(
+    (one) => one['status'] === 'SyncFailed' || one['hookPhase'] === 'Failed',
+  );
+  if (failed !== undefined) return line(failed, text(failed, 'message'));
+  if (operation['phase'] !== 'Succeeded') return undefined;
+  const resources = objects(status['resources']);
+  const unhealthy = ['Degraded', 'Missing', 'Progressing']
+    .map((state) => resources.find((one) => map(one, 'health')['status'] === state))
+    .find(Boolean);
+  if (unhealthy !== undefined) {
+    const health = map(unhealthy, 'health');
+    return line(unhealthy, text(health, 'message') ?? text(health, 'status'));
+  }
+  const differing = resources.find((one) => one['status'] === 'OutOfSync');
+  if (differing === undefined) return text(map(status, 'health'), 'message') ?? 'its resources are applied';
+  return line(
+    differing,
+    differing['requiresPruning'] === true ? 'it has left Git, and is not pruned' : 'it differs from Git',
+  );
 }
 
 function deployment(object: LiveObject, status: Json): ObjectState {
@@ -133,6 +192,14 @@ function conditionOf(status: Json, type: string): Condition | undefined {
     text: text(found, 'message') || reason || type,
     generation: number(found, 'observedGeneration'),
   };
+}
+
+/** A line for each object that is not ready, with the reason. Nothing would end a wait for a suspended one, so it has none. */
+export function unreadyLines(all: readonly LiveObject[]): readonly string[] {
+  return all.flatMap((object) => {
+    const state = stateOf(object);
+    return state.kind === 'current' || isSuspended(object) ? [] : `${objectText(referenceOf(object))}: ${state.why}`;
+  });
 }
 
 function progressing(why: string): ObjectState {

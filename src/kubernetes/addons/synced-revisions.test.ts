@@ -46,5 +46,7 @@ test.each([
 ])('the synced revision is read from %s', (_, objects, expected) => {
   const { revisions } = firstSyncOf(objects);
 
-  expect(revisions.map(({ url, ref, commit, fetchedCommit }) => ({ url, ref, commit, fetchedCommit }))).toEqual(expected);
+  expect(revisions.map(({ url, ref, commit, fetchedCommit }) => ({ url, ref, commit, fetchedCommit }))).toEqual(
+    expected,
+  );
 });

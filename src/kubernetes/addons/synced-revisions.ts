@@ -24,7 +24,9 @@ type Fields = Readonly<Record<string, unknown>>;
 
 /** Lists each revision of a source once. A root that has applied nothing yet has no entry. `all` has the roots' sources. */
 export function syncedRevisionsOf(roots: readonly LiveObject[], all: readonly LiveObject[]): readonly SyncedRevision[] {
-  const found = roots.flatMap((root) => (root.kind === 'Application' ? ofApplication(root) : ofKustomization(root, all)));
+  const found = roots.flatMap((root) =>
+    root.kind === 'Application' ? ofApplication(root) : ofKustomization(root, all),
+  );
   return found.filter(
     (one, index) => found.findIndex(({ url, revision }) => url === one.url && revision === one.revision) === index,
   );

@@ -177,9 +177,10 @@ async function finishRun(run: Run, { nodes, rebuilds }: ConvergeWork, wasHealthy
   const pending = pendingEnding(progress.plan);
   if (pending !== undefined) return { ...pending, message: [...changedText(run), pending.message].join('; ') };
   if (nodes !== undefined) return { exit: 0, message: partialRunText(deps.cluster, nodes, first) };
+  const unmet = conditions.filter(({ state }) => state === 'waiting');
   const remark =
     causes.find(({ fails }) => fails !== undefined)?.summary ??
-    conditions.find(({ state }) => state === 'waiting')?.message;
+    (unmet.find(({ isInProgress }) => !isInProgress) ?? unmet[0])?.message;
   return { exit: 0, message: [`${deps.cluster.name} is up`, remark ?? []].flat().join('; ') };
 }
 

@@ -6,6 +6,7 @@ import { shortCommit, troubleText, type ClusterState, type PollResult, type Trou
 import { goodBackups } from '../../backup/names.ts';
 import { nodeNames } from '../../base/node-names.ts';
 import { counted } from '../../base/plural.ts';
+import { syncRows, unsyncedIn } from '../../app/views/gitops.ts';
 import type { Condition } from '../../health/condition.ts';
 import { restatedChecks, type Cause, type Fault } from '../../health/diagnose.ts';
 import { wantedRecipes } from '../../lifecycle/add-ons/index.ts';
@@ -95,7 +96,7 @@ const observedNotes = memoizeByObject((result: PollResult): readonly Note[] => [
     .filter((cause) => !isPlannedUpgrade(cause, result))
     .map(causeNote),
   ...sortConditions(result.conditions, result.causes).wrong.map((one) => ({
-    tone: CHECKS[one.state].tone,
+    tone: checkBadge(one).tone,
     text: conditionText(one),
     hint: one.hint,
   })),
@@ -196,7 +197,18 @@ const CHECKS: Readonly<Record<Condition['state'], Badge>> = {
   running: { word: 'passed', tone: 'good' },
   skipped: { word: 'skipped', tone: 'idle' },
 };
-const NOT_CHECKED: Badge = { word: 'not checked', tone: 'idle' };
+const IN_PROGRESS: Badge = { word: 'in progress', tone: 'idle' };
+const UNSYNCED = {
+  failed: { word: 'failed', tone: 'warning' },
+  blocked: { word: 'blocked', tone: 'idle' },
+  progressing: IN_PROGRESS,
+  suspended: { word: 'suspended', tone: 'idle' },
+} as const;
+
+function checkBadge({ state, isNotChecked, isInProgress }: Condition): Badge {
+  if (isNotChecked) return { word: 'not checked', tone: 'idle' };
+  return isInProgress ? IN_PROGRESS : CHECKS[state];
+}
 
 export function clusterView(state: ClusterState, result: PollResult): ClusterView {
   const { spec, observation, conditions } = result;
@@ -221,10 +233,12 @@ export function clusterView(state: ClusterState, result: PollResult): ClusterVie
     kubernetes: spec.kubernetes,
     notes: notesOf(state),
     addons: answers && observation.platform?.kind !== 'unread' ? addonsOf(result) : undefined,
+    synced: syncRows(observation),
+    unsynced: unsyncedIn(conditions).map(({ object, state, why }) => ({ ...UNSYNCED[state], object, why })),
     checks: conditions
       .filter((one) => one.state !== 'skipped')
       .map((one) => ({
-        ...(one.isNotChecked ? NOT_CHECKED : CHECKS[one.state]),
+        ...checkBadge(one),
         title: one.title,
         message: one.message,
       })),

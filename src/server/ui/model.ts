@@ -78,6 +78,10 @@ export interface ClusterView extends NodesView {
   readonly addons:
     | readonly (Badge & { readonly name: string; readonly version: string; readonly owner: string })[]
     | undefined;
+  /** What Flux or Argo CD has applied. */
+  readonly synced: readonly { readonly tool: string; readonly source: string; readonly synced: string }[];
+  /** Their objects that are not in sync, or are suspended. */
+  readonly unsynced: readonly (Badge & { readonly object: string; readonly why: string })[];
   readonly checks: readonly (Badge & { readonly title: string; readonly message: string })[];
 }
 

@@ -26,7 +26,7 @@ export const checkWaits: Rule = {
   normalDuring: ['boot', 'run'],
   find: ({ conditions, nodes }) =>
     conditions
-      .filter(({ state }) => state === 'waiting')
+      .filter(({ state, isInProgress }) => state === 'waiting' && isInProgress !== true)
       .map(({ name, title, message, hint }) => ({
         subject: name,
         message: `A health check is not met: ${title}`,

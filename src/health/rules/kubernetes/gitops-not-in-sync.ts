@@ -1,24 +1,64 @@
-import type { Rule } from '../../rule.ts';
-import { onCluster } from '../../search.ts';
-import { inspect } from '../../remedy.ts';
+import type { Detection, Rule } from '../../rule.ts';
+import { inspect, type Remedy } from '../../remedy.ts';
+import type { Condition } from '../../condition.ts';
+import { counted } from '../../../base/plural.ts';
+
+const TITLE = 'GitOps is not in sync';
+/** A webhook that is down fails every object at once. */
+const MAX_CAUSES = 5;
 
 export const gitopsNotInSync: Rule = {
   id: 'gitops-not-in-sync',
   component: 'workloads',
   reads: ['observation'],
-  title: 'GitOps is not in sync',
-  why: 'Argo CD or Flux cannot fetch its source, or cannot apply it.',
-  remedy: [
-    inspect('kubectl get gitrepositories,kustomizations,helmreleases -A'),
-    ' or ',
-    inspect('kubectl get applications -A'),
-    ' says why.',
-  ],
+  title: TITLE,
+  why: 'An object of Argo CD or Flux reports an error, or has not finished in 30 minutes. Until that is fixed, changes in Git do not reach it.',
+  remedy: [inspect('ichor status --evidence'), ' lists every object with its reason.'],
   severity: 'warning',
   restates: ['gitops'],
-  find: onCluster(({ conditions }) => ({
-    evidence: conditions.flatMap(({ name, state, unmet = [] }) =>
-      name === 'gitops' && state === 'waiting' ? unmet : [],
-    ),
-  })),
+  find({ conditions }): readonly Detection[] {
+    const check = conditions.find(({ name, state }) => name === 'gitops' && state === 'waiting');
+    // Reports from Ichor 0.4 and earlier have only the lines.
+    if (check?.unsynced === undefined) return check?.unmet?.length ? [{ evidence: check.unmet }] : [];
+    const faults = syncFaults(conditions);
+    const own = faults.slice(0, faults.length > MAX_CAUSES ? MAX_CAUSES - 1 : MAX_CAUSES);
+    const rest = faults.slice(own.length);
+    const more = {
+      evidence: rest.map(({ line }) => line),
+      summary: () => `${TITLE}: ${rest.length} more objects fail`,
+    };
+    return [
+      ...own.map(({ subject, line, remedy }) => ({ subject, remedy, evidence: [line] })),
+      ...(rest.length > 0 ? [more] : []),
+    ];
+  },
 };
+
+export interface SyncFault {
+  /** The failed object. */
+  readonly subject: string;
+  /** The object, its reason, and how many others wait for it. */
+  readonly line: string;
+  readonly remedy: Remedy;
+}
+
+/** Every failed object of Flux and Argo CD. */
+export function syncFaults(conditions: readonly Condition[]): readonly SyncFault[] {
+  const all = conditions.flatMap(({ unsynced = [] }) => unsynced);
+  return all
+    .filter(({ state }) => state === 'failed')
+    .map(({ object, why }) => {
+      const blocked = all.filter(({ blockedBy }) => blockedBy === object).length;
+      const [kind = '', namespace = '', name = ''] = object.split(/[ /]/);
+      // Other projects have a kind Application too.
+      const resource = kind === 'Application' ? 'applications.argoproj.io' : kind.toLowerCase();
+      return {
+        subject: object,
+        line: `${object}: ${why}${blocked === 0 ? '' : ` (this blocks ${counted(blocked, 'other object')})`}`,
+        remedy: [
+          inspect('kubectl -n', namespace, 'describe', `${resource}/${name}`),
+          ' shows its conditions and events.',
+        ],
+      };
+    });
+}

@@ -61,7 +61,7 @@ export async function verifyHealth(
   for (let hasWaited = false; ; hasWaited = true) {
     const input = await healthInput(deps, request.absent ?? [], signal);
     request.onInput?.(input);
-    const conditions = await checkHealth({ ...input, isThorough: request.patienceMs === 0 });
+    const conditions = await checkHealth({ ...input, isThorough: request.patienceMs === 0, now: deps.clock.now() });
     for (const condition of conditions) {
       const text = `${condition.state} ${condition.message}`;
       if (seen.get(condition.name) !== text) request.onChange(condition);
