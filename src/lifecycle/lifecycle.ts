@@ -67,6 +67,7 @@ export interface LifecycleDeps extends StatusDeps, Pick<VariableDeps, 'variables
   readonly secretsMade?: Promise<void>;
   /** The sources of the add-ons' charts and manifests. */
   readonly addonSources?: AddonSources;
+  readonly gitHistory?: RunDeps['gitHistory'];
   readonly powerOf?: PowerLookup;
   readonly bootServers?: BootServers;
   /** True if the secrets were generated for this run, so no machine can have been in this cluster before. */
@@ -352,6 +353,8 @@ function runDepsOf(deps: LifecycleDeps, observer: LiveObserver, emit: Emit, cons
     at: deps.at,
     prunes: deps.prunes,
     notes: deps.notes,
+    gitHistory: deps.gitHistory,
+    computer: deps.owner.host,
     hasNewSecrets: deps.hasNewSecrets,
     listBackups: deps.listBackups,
     admit: (machines) => observer.reach.admit(machines),

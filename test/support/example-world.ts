@@ -88,7 +88,7 @@ export interface WorldOptions
   extends
     Pick<RunRequest, 'onPlan' | 'askConsent' | 'onNote'>,
     Partial<Pick<LifecycleDeps, 'snapshots' | 'writeKept'>>,
-    Pick<LifecycleDeps, 'gates' | 'gateCommands' | 'notes' | 'bootServers'> {
+    Pick<LifecycleDeps, 'gates' | 'gateCommands' | 'notes' | 'bootServers' | 'gitHistory'> {
   /** Machines, clock and secrets of this one, instead of new ones. */
   readonly inside?: WorldMachines;
   /** Runs get a new value for this secret, which the operation `rotate` needs. */
@@ -269,6 +269,7 @@ export async function operatorWorld(
       powerOf: simulatedPower(cluster, simulation, { wiredAs: options.wiredAs, ...machines }),
       ...(options.bootServers && { bootServers: options.bootServers }),
       images: wantedImages(cluster),
+      gitHistory: options.gitHistory,
       addonSources: { ...simulatedAddons, ...options.addonSources },
       clock: clockOfRun(clock),
       connector,

@@ -7,10 +7,12 @@ import { dirname, join } from 'node:path';
 export class GitRepository {
   readonly folder: string;
 
-  constructor(folder: string) {
+  /** `clone` has the options and the source of `git clone`. Without it, the repository is empty. */
+  constructor(folder: string, ...clone: readonly string[]) {
     this.folder = folder;
     mkdirSync(folder, { recursive: true });
-    this.git('init', '--quiet', '--initial-branch=main');
+    if (clone.length > 0) this.git('clone', '--quiet', ...clone, '.');
+    else this.git('init', '--quiet', '--initial-branch=main');
   }
 
   git(...args: readonly string[]): string {
@@ -19,12 +21,16 @@ export class GitRepository {
     return execFileSync('git', [...author, ...args], { cwd: this.folder, env, encoding: 'utf8', stdio: 'pipe' }).trim();
   }
 
-  /** Returns the new commit. */
-  commit(files: Readonly<Record<string, string | Uint8Array>> = {}, ...flags: readonly string[]): string {
+  write(files: Readonly<Record<string, string | Uint8Array>>): void {
     for (const [path, text] of Object.entries(files)) {
       mkdirSync(dirname(join(this.folder, path)), { recursive: true });
       writeFileSync(join(this.folder, path), text);
     }
+  }
+
+  /** Returns the new commit. */
+  commit(files: Readonly<Record<string, string | Uint8Array>> = {}, ...flags: readonly string[]): string {
+    this.write(files);
     this.git('add', '--all');
     this.git('commit', '--quiet', '--allow-empty', '--message', 'Change', ...flags);
     return this.git('rev-parse', 'HEAD');

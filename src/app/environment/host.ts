@@ -18,6 +18,8 @@ export interface Host {
   readonly clusterFiles?: Set<string>;
   /** Set if `cwd` is a Git checkout whose files are not trusted. See `confinement.ts`. */
   readonly confinement?: Confinement;
+  /** Set if `cwd` holds the files of a commit from Ichor's own bare clone. */
+  readonly checkedOut?: { readonly commit: string; readonly gitFolder: string };
 }
 
 export interface Confinement {

@@ -14,7 +14,8 @@ import { toPathSegment } from '../../store/paths.ts';
 import { defaultFile } from '../project/default-file.ts';
 import type { Confinement, Host } from '../environment/host.ts';
 import type { FileSource, SourceFiles } from '../watch/extension-points.ts';
-import { shortCommit, troubleOf, type Trouble } from '../watch/state.ts';
+import { shortCommit } from '../../base/git-history.ts';
+import { troubleOf, type Trouble } from '../watch/state.ts';
 import { Clone, type Remote } from './clone.ts';
 
 export interface BranchOptions extends Remote {
@@ -107,7 +108,8 @@ export class Branch implements FileSource {
     }
     const { paths, confinement } = this.#options;
     const cwd = this.#current.tree;
-    const host = { ...this.#host, cwd, env: envWithAbsolutePaths(this.#host), confinement };
+    const checkedOut = { commit, gitFolder: resolve(this.#host.cwd, this.#folder, 'clone') };
+    const host = { ...this.#host, cwd, env: envWithAbsolutePaths(this.#host), confinement, checkedOut };
     return { host, paths: paths.length > 0 ? paths : [defaultFile(cwd)], revision: commit };
   }
 

@@ -29,6 +29,7 @@ import type { Environment } from '../environment/environment.ts';
 import { openAccess, withDnsNames, type At } from '../nodes/access.ts';
 import { refuseErrors } from '../project/cluster-file.ts';
 import { openFeatures, sampleFeatures } from '../project/features.ts';
+import { gitHistories } from '../project/git-history.ts';
 import { manifestFindings } from '../project/own-manifests.ts';
 import { verifySome } from '../project/verify.ts';
 import { addonsOfSimulation, addonSources, apiAccess } from './addon-sources.ts';
@@ -90,12 +91,8 @@ export async function openLifecycle(host: Host, request: SessionRequest): Promis
   if (gates === undefined && (cluster.gates ?? []).length > 0 && !/^ichor (status|plan)/.test(request.command))
     host.say('The HTTP checks and commands under `gates:` are not run for simulated machines.');
   const kubernetes = environment.ports?.kubernetes ?? createSocketKubernetesConnector(environment);
-  const connections = {
-    talos: way.connector,
-    talosCredentials: credentials.talos,
-    kubernetes,
-    caPem: credentials.kubernetes.caPem,
-  };
+  const { caPem } = credentials.kubernetes;
+  const connections = { talos: way.connector, talosCredentials: credentials.talos, kubernetes, caPem };
   return createLifecycle({
     ...way,
     ...(request.rotation && { rotation: { ...request.rotation, ...connections } }),
@@ -111,9 +108,10 @@ export async function openLifecycle(host: Host, request: SessionRequest): Promis
       environment.simulated === undefined
         ? addonSources(host, cluster, (target) => apiAccess(environment, target, credentials.kubernetes), resolver)
         : addonsOfSimulation(host, cluster, environment.simulated),
+    gitHistory: gitHistories(host),
     kubernetes,
     kubernetesCredentials: credentials.kubernetes,
-    inspectServer: createServerInspector({ ...environment, caPem: credentials.kubernetes.caPem }),
+    inspectServer: createServerInspector({ ...environment, caPem }),
     digest: createDigest(bundle.ichor?.digestKey ?? bundle.cluster.secret),
     parallel: PARALLEL,
     runId: Buffer.from(host.random.bytes(8)).toString('hex'),

@@ -1,4 +1,5 @@
 /** The immutable state that a watch holds for each cluster. */
+import { shortCommit } from '../../base/git-history.ts';
 import type { ListedBackup } from '../../backup/names.ts';
 import { IchorError, messageOf, type IchorErrorCode, type SourcePosition } from '../../base/errors.ts';
 import { optional } from '../../base/record.ts';
@@ -104,10 +105,6 @@ export function troubleText({ message, where, revision }: Trouble): string {
   const placed =
     where === undefined ? message : `${where.file}:${where.line}: ${message.replace(`${where.file}: `, '')}`;
   return revision === undefined ? placed : `${placed} (commit ${shortCommit(revision)})`;
-}
-
-export function shortCommit(commit: string): string {
-  return commit.slice(0, 12);
 }
 
 export function troubleOf(reason: unknown): Trouble {

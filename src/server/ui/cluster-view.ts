@@ -2,7 +2,8 @@
 import { addonRows } from '../../app/views/addons.ts';
 import { conditionText, listedCauses, sortConditions } from '../../app/views/conditions.ts';
 import { healthOf, nodeRows, type HealthViewInput, vipOf } from '../../app/views/health.ts';
-import { shortCommit, troubleText, type ClusterState, type PollResult, type Trouble } from '../../app/watch/state.ts';
+import { shortCommit } from '../../base/git-history.ts';
+import { troubleText, type ClusterState, type PollResult, type Trouble } from '../../app/watch/state.ts';
 import { goodBackups } from '../../backup/names.ts';
 import { nodeNames } from '../../base/node-names.ts';
 import { counted } from '../../base/plural.ts';

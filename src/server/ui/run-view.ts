@@ -3,7 +3,7 @@ import { BOOT_TEXTS, nameOfMachine } from '../../app/views/boots.ts';
 import { advance, CLUSTER_ROW, EMPTY_PROGRESS, withoutPrefix, type StepProgress } from '../../app/views/progress.ts';
 import { describeEvent, isWorthShowing } from '../../app/views/run-events.ts';
 import { boardRows } from '../../app/views/run-rows.ts';
-import { shortCommit } from '../../app/watch/state.ts';
+import { shortCommit } from '../../base/git-history.ts';
 import { groupBy } from '../../base/node-names.ts';
 import { kindOf, withoutNodeName, type RunEvent, type RunExit } from '../../lifecycle/core/index.ts';
 import { stuckMachine, type BootStep, type Timelines } from '../../netboot/boot/timeline.ts';

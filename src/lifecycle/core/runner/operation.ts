@@ -1,6 +1,7 @@
 /** An operation is a name and a pure planning function. The runner applies the same guards to all operations. */
 import type { ListedBackup } from '../../../backup/names.ts';
 import type { IchorError } from '../../../base/errors.ts';
+import type { OpenGitHistory } from '../../../base/git-history.ts';
 import type { Condition } from '../../../health/condition.ts';
 import type { WantedImage } from '../../../images/drift.ts';
 import type { Finding } from '../../../spec/finding.ts';
@@ -48,7 +49,7 @@ export interface Operation<Facts = unknown> {
    * Reads further findings for the plan, once its steps are known.
    * @deprecated For the runner only. Pass the operation to `cluster.plan` or `cluster.run`.
    */
-  readFindings?(deps: RunDeps, plan: Plan, signal: AbortSignal): Promise<readonly Finding[]>;
+  readFindings?(deps: RunDeps, plan: Plan, signal: AbortSignal, input: PlanInput): Promise<readonly Finding[]>;
   /** Restricts each plan to the steps that `plan/unattended.ts` allows. */
   readonly isUnattended?: true;
   /**
@@ -125,6 +126,9 @@ export interface RunDeps extends Pick<
   /** The node addresses given with `--at NODE=IP`, by node name. */
   readonly at?: ReadonlyMap<string, string> | undefined;
   readonly notes?: Notes | undefined;
+  readonly gitHistory?: OpenGitHistory | undefined;
+  /** The host name of this computer. */
+  readonly computer?: string;
   /** Lets the observer and the steps reach machines that the file lacks. */
   readonly admit?: (machines: readonly MachineSpec[]) => void;
   /** Records the file's settings. Called before they are applied, and again afterwards. */

@@ -69,7 +69,7 @@ export async function readOperation<Facts>(
   const asked = mayRefuse ? await withObstacles(deps.tools, { plan: allowed, observation }, signal) : allowed;
   const complete = withConsents(withPrecautions(asked, input, deps.tools.probes), input, deps.consents);
   const drafted = mayRefuse ? withoutRefusedWork(complete, input) : complete;
-  const findings = [...drafted.findings, ...((await operation.readFindings?.(deps, drafted, signal)) ?? [])];
+  const findings = [...drafted.findings, ...((await operation.readFindings?.(deps, drafted, signal, input)) ?? [])];
   const plan = await withDrainFindings(deps.tools, { observation, plan: { ...drafted, findings } }, signal);
   emit({ kind: 'plan', plan });
   return { input, facts, plan, note: operation.note?.(input, facts) };

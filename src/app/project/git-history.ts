@@ -1,0 +1,130 @@
+/** Asks the `git` program about a local clone. The calls take milliseconds, so they are synchronous, like the reading of the cluster file. */
+import { spawnSync } from 'node:child_process';
+import { hostname } from 'node:os';
+import { isAbsolute, relative, resolve, sep } from 'node:path';
+import { messageOf } from '../../base/errors.ts';
+import type { Ancestry, GitAnswer, GitHistory, GitRevision, OpenGitHistory } from '../../base/git-history.ts';
+import { visibleText } from '../../base/visible-text.ts';
+import type { Host } from '../environment/host.ts';
+import { findRepositoryRoot, realPathOf } from './repository.ts';
+
+type GitHost = Pick<Host, 'cwd' | 'env' | 'checkedOut'>;
+
+const TIMEOUT_MS = 20_000;
+const MAX_OUTPUT_BYTES = 64 * 2 ** 20;
+const OPTIONS = ['--literal-pathspecs', '--no-optional-locks', '-c', 'core.fsmonitor=false'];
+const VARIABLES = {
+  // A partial clone would download a commit that it is asked about. Older releases of Git know only the second variable.
+  GIT_NO_LAZY_FETCH: '1',
+  GIT_ALLOW_PROTOCOL: 'none',
+  // A hook sets these for its own repository.
+  GIT_DIR: undefined,
+  GIT_COMMON_DIR: undefined,
+  GIT_WORK_TREE: undefined,
+  GIT_INDEX_FILE: undefined,
+  LANGUAGE: 'en',
+};
+
+export function gitHistories(host: GitHost): OpenGitHistory {
+  const opened = new Map<string, GitHistory>();
+  return (folder) => {
+    const history = opened.get(folder) ?? new LocalHistory(host, folder);
+    opened.set(folder, history);
+    return history;
+  };
+}
+
+class LocalHistory implements GitHistory {
+  readonly id: string;
+  readonly #host: GitHost;
+  /** As the user wrote it. */
+  readonly #name: string;
+  readonly #folder: string;
+  readonly #root: string | undefined;
+  /** Set for a tree of `ichor watch`. It has no `.git`, and a repository around the state folder is not its own. */
+  readonly #checkedOut: GitHost['checkedOut'];
+  readonly #outputs = new Map<string, string | undefined>();
+
+  constructor(host: GitHost, name: string) {
+    [this.#host, this.#name, this.#folder] = [host, name, realPathOf(resolve(host.cwd, name))];
+    const tree = realPathOf(host.cwd);
+    this.#checkedOut = isWithin(tree, this.#folder) ? host.checkedOut : undefined;
+    this.#root = this.#checkedOut === undefined ? findRepositoryRoot(this.#folder) : tree;
+    this.id = `${hostname()}:${this.#root}`;
+  }
+
+  head(): GitAnswer<GitRevision> {
+    return answer(() => ({ commit: this.#head(), isDirty: this.#isDirty(['.']) }));
+  }
+
+  lastChange(files: readonly string[]): GitAnswer<GitRevision> {
+    return answer(() => {
+      const head = this.#head();
+      const paths = files
+        .map((file) => realPathOf(resolve(this.#host.cwd, file)))
+        .filter((path) => isWithin(this.#root ?? this.#folder, path));
+      const commit = paths.length > 0 && this.#git('rev-list', '--max-count=1', head, '--', ...paths);
+      if (!commit) throw new Error('none of the files is committed');
+      return { commit, isDirty: this.#isDirty(paths) };
+    });
+  }
+
+  ancestry(commit: string): GitAnswer<Ancestry> {
+    return answer(() => {
+      // The id comes from the cluster, and Git would take other text for an option or a branch.
+      if (!/^(?:[\da-f]{40}|[\da-f]{64})$/.test(commit)) throw new Error(`${visibleText(commit)} is no commit`);
+      const head = this.#head();
+      const isFetched = this.#git('rev-parse', '--verify', '--quiet', `${commit}^{commit}`) !== undefined;
+      if (isFetched && this.#git('merge-base', '--is-ancestor', commit, head) !== undefined) return 'included';
+      if (this.#git('rev-parse', '--is-shallow-repository') === 'true') throw new Error('the clone is shallow');
+      return isFetched ? 'fetched' : 'absent';
+    });
+  }
+
+  /** The history of a repository that merely surrounds the folder, as one of a home directory does, says nothing about it. */
+  #head(): string {
+    if (this.#root === undefined) throw new Error(`the folder ${this.#name} is not in a Git repository`);
+    const head = this.#checkedOut?.commit ?? this.#git('rev-parse', '--verify', '--quiet', 'HEAD');
+    if (!head || !this.#git('ls-tree', '--name-only', head))
+      throw new Error(`the folder ${this.#name} is not committed`);
+    return head;
+  }
+
+  #isDirty(paths: readonly string[]): boolean {
+    if (this.#checkedOut !== undefined) return false;
+    return this.#git('status', '--porcelain', '--untracked-files=normal', '--', ...paths) !== '';
+  }
+
+  /** The output, or undefined if Git answers "no" by exit code 1. Throws if Git fails. */
+  #git(...args: readonly string[]): string | undefined {
+    const key = args.join('\0');
+    if (this.#outputs.has(key)) return this.#outputs.get(key);
+    const place = this.#checkedOut && [`--git-dir=${this.#checkedOut.gitFolder}`, `--work-tree=${this.#root}`];
+    const { error, status, stdout, stderr } = spawnSync(
+      'git',
+      ['-C', this.#folder, ...OPTIONS, ...(place ?? []), ...args],
+      { env: { ...this.#host.env, ...VARIABLES }, encoding: 'utf8', timeout: TIMEOUT_MS, maxBuffer: MAX_OUTPUT_BYTES },
+    );
+    if (error !== undefined && 'code' in error && error.code === 'ENOENT')
+      throw new Error('there is no `git` on the PATH');
+    if (status !== 0 && status !== 1) {
+      const why = error?.message ?? /^fatal: (.*)/m.exec(stderr)?.[1] ?? `exit code ${status}`;
+      throw new Error(`\`git ${args[0]}\` failed: ${visibleText(why)}`);
+    }
+    this.#outputs.set(key, status === 0 ? stdout.trim() : undefined);
+    return this.#outputs.get(key);
+  }
+}
+
+function answer<T>(ask: () => T): GitAnswer<T> {
+  try {
+    return { kind: 'known', value: ask() };
+  } catch (reason) {
+    return { kind: 'unknown', why: messageOf(reason) };
+  }
+}
+
+function isWithin(folder: string, path: string): boolean {
+  const way = relative(folder, path);
+  return !isAbsolute(way) && way.split(sep)[0] !== '..';
+}
