@@ -56,6 +56,8 @@ export interface Evidence {
   readonly networkAgents?:
     | readonly { readonly product: string; readonly object: string; readonly isIchors: boolean }[]
     | undefined;
+  /** The items of the bootstrap chain that name nothing in Git. Only `ichor doctor` looks for them. */
+  readonly missingChainItems?: readonly MissingChainItem[];
   readonly probe?: readonly ProbeResult[];
   /** Findings of `ichor plan`, and about the local talosconfig. */
   readonly findings: readonly Finding[];
@@ -63,6 +65,14 @@ export interface Evidence {
   readonly conditions: readonly Condition[];
   /** Failed reads, each with its reason. */
   readonly unread: readonly string[];
+}
+
+export interface MissingChainItem {
+  readonly name: string;
+  /** A helmfile, or a line of the cluster file. */
+  readonly listedIn: string;
+  /** What was searched: `the checkout`. */
+  readonly lacking: string;
 }
 
 export interface ChangedObject {

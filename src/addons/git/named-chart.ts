@@ -22,7 +22,7 @@ export function findNamedChart(wanted: GitReference, repository: RepositoryChart
   if (found === undefined)
     fail(
       `Git has no HelmRelease or Application ${[namespace, name].filter(Boolean).join('/')} with a chart`,
-      'Correct the name, remove the item from `bootstrap`, or give it a `chart`.',
+      'Correct the name, remove the item from its list, or give it a `chart`.',
     );
   if (second !== undefined)
     fail(
@@ -56,6 +56,11 @@ function chartsNamed({ name, namespace }: GitReference, { charts }: RepositoryCh
     ({ source }) => namespace === undefined || [source.namespace, source.storage].includes(namespace),
   );
   return chartsOfCluster(placed.length > 0 ? placed : named.filter(({ unreadable }) => unreadable !== undefined));
+}
+
+/** False only if the repository certainly has no chart of that name, in any namespace. */
+export function isNamedIn({ charts, opaque }: RepositoryCharts, name: string): boolean {
+  return opaque.length > 0 || charts.some((chart) => chart.name === name || chart.source.release === name);
 }
 
 /** Elsewhere, `{{ … }}` and `${…}` are ordinary values, such as a template for the chart or a line of shell. */

@@ -7,16 +7,27 @@ import { decodePem } from '../../secrets/bundle.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
 import type { Host } from '../environment/host.ts';
 import { withLifecycle, type ClusterTarget } from '../runs/operate.ts';
+import type { ObjectServer } from '../../kubernetes/port.ts';
+import type { Cluster } from '../../spec/model.ts';
+import { gitHistories } from '../project/git-history.ts';
+import { addonSources } from '../runs/addon-sources.ts';
+import { findMissingChainItems } from './chain-items.ts';
 import { withOrigins } from './origins.ts';
 import { openBundle } from '../credentials/secrets.ts';
 import { readAndCheckTalosconfig } from '../credentials/talosconfig-check.ts';
 
 export { diagnose } from '../../health/diagnose.ts';
 
+interface Examination extends ClusterTarget {
+  readonly isProbing?: boolean | undefined;
+  /** Leaves out the checkout, which takes long to read and holds up no run. */
+  readonly isDuringRun?: boolean;
+}
+
 /** Gathers the evidence over separate connections, so that a diagnosis can run during an operation. The bundle is the only secret needed. */
 export async function examine(
   host: Host,
-  { cluster, environment, at, isProbing = false }: ClusterTarget & { readonly isProbing?: boolean | undefined },
+  { cluster, environment, at, isProbing = false, isDuringRun = false }: Examination,
   opened?: SecretsBundle,
 ): Promise<Evidence> {
   const bundle = opened ?? (await openBundle(host, cluster));
@@ -42,6 +53,27 @@ export async function examine(
   return withLifecycle(host, session, async (lifecycle) => {
     const { evidence } = await lifecycle.status(host.signal, { isPatient: true });
     const gathered = await gatherEvidence(evidence, { ...options, sessions: lifecycle.sessions }, host.signal);
-    return withOrigins(gathered, { cluster, bundle, sessions: lifecycle.sessions }, host.signal);
+    const traced = await withOrigins(gathered, { cluster, bundle, sessions: lifecycle.sessions }, host.signal);
+    return isDuringRun ? traced : withChainItems(host, cluster, traced, lifecycle.sessions.kubernetes()?.objects);
   });
+}
+
+async function withChainItems(
+  host: Host,
+  cluster: Cluster,
+  evidence: Evidence,
+  server: ObjectServer | undefined,
+): Promise<Evidence> {
+  const sources = {
+    ...addonSources(host, cluster),
+    gitHistory: gitHistories(host),
+    server: evidence.kubernetes && server,
+  };
+  try {
+    const missingChainItems = await findMissingChainItems(cluster, sources, host.signal);
+    return missingChainItems.length === 0 ? evidence : { ...evidence, missingChainItems };
+  } catch (reason) {
+    host.signal.throwIfAborted();
+    return { ...evidence, unread: [...evidence.unread, `the bootstrap chain: ${messageOf(reason)}`] };
+  }
 }

@@ -62,7 +62,9 @@ export class RunDoctor {
     const deadline = withDeadline(this.#target.environment.clock, DIAGNOSIS_TIMEOUT_MS, signal);
     try {
       const { diagnose, examine } = await import('../../app/diagnosis/doctor.ts');
-      const causes = diagnose(await examine({ ...this.#context, signal: deadline.signal, say() {} }, this.#target));
+      const causes = diagnose(
+        await examine({ ...this.#context, signal: deadline.signal, say() {} }, { ...this.#target, isDuringRun: true }),
+      );
       const keyOf = ({ rule, nodes }: Cause): string => [rule, ...nodes].join(' ');
       const newCauses = causes
         .filter(({ severity, rule }) => severity === 'error' && !HIDDEN_RULES.has(rule))

@@ -152,6 +152,7 @@ import { kubernetesUpgradeUnfinished } from './upkeep/kubernetes-upgrade-unfinis
 import { kubernetesVersionDiffers } from './upkeep/kubernetes-version-differs.ts';
 import { backupOld } from './upkeep/backup-old.ts';
 import { backupsUnreadable } from './upkeep/backups-unreadable.ts';
+import { chainItemMissing } from './upkeep/chain-item-missing.ts';
 import { certificateExpires } from './upkeep/certificate-expires.ts';
 import { inventoryConflict } from './machines/inventory-conflict.ts';
 import { vmMissing } from './machines/vm-missing.ts';
@@ -327,6 +328,7 @@ export const RULES: readonly Rule[] = [
   versionOwnerBehind,
   backupOld,
   backupsUnreadable,
+  chainItemMissing,
   certificateExpires,
   inventoryConflict,
   vmMissing,

@@ -354,6 +354,11 @@ const CASES: Readonly<Record<string, readonly Change[]>> = {
   ),
   'backup-old': both((ageMs) => backups({ kind: 'read', value: [{ takenAt: NOW - ageMs }] }), 2 * HOUR, HOUR / 2),
   'backups-unreadable': [backups({ kind: 'unread', why: '403' }), backups({ kind: 'read', value: [] })],
+  'chain-item-missing': both(
+    (missingChainItems) => cluster({ missingChainItems }),
+    [{ name: 'spegel', listedIn: 'helmfile.yaml', lacking: 'the checkout' }],
+    [],
+  ),
   'certificate-expires': both(
     (state) => cluster({ certificates: [{ name: 'Talos CA', source: 'bundle', state, fix: 'ichor rotate talos-ca' }] }),
     'expiring',

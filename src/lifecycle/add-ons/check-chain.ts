@@ -299,7 +299,7 @@ const BROKEN_CHART =
   /don't meet the specifications|parse error|requires kubeVersion|path ".*" not found|missing in charts\/|not found in \S+ repository/;
 const FAILED_TEMPLATE = /execution error at|nil pointer evaluating/;
 
-function renderFailure({ title, source }: Recipe, reason: unknown, forecast: Forecast): Finding {
+function renderFailure({ title, source, item }: Recipe, reason: unknown, forecast: Forecast): Finding {
   const why = messageOf(reason);
   const { code, hint } = reason instanceof IchorError ? reason : { code: undefined, hint: undefined };
   const lacksHelm = source.kind === 'chart' && code === 'not-found';
@@ -315,7 +315,8 @@ function renderFailure({ title, source }: Recipe, reason: unknown, forecast: For
       ? 'Install Helm 3.14 or later.'
       : 'Check the chart, its version and its values. CRDs that it needs go into `bootstrap.crds`.';
     const advice = source.kind === 'chart' ? ofChart : (hint ?? 'Correct the file.');
-    return { ...FAILS, message: `${title} cannot be installed: ${why}`, hint: advice };
+    const listed = item?.helmfile === undefined ? '' : `, which ${item.helmfile} lists,`;
+    return { ...FAILS, message: `${title}${listed} cannot be installed: ${why}`, hint: advice };
   }
   return {
     ...byRule('bootstrap-not-rendered'),
