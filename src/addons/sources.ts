@@ -26,6 +26,8 @@ export interface AddonSources {
   password(): string;
   /** Reads the text files of a GitOps repository. Undefined if nothing is fetched. */
   readRepository(repository: RepositoryWants, signal: AbortSignal): Promise<GitFiles | undefined>;
+  /** The commit that `readRepository` has last fetched. */
+  readonly fetchedCommit?: () => string | undefined;
 }
 
 /** Reads a cluster's repository at most once, so that all parts of a command see the same files. A failed read is tried again. */

@@ -25,6 +25,8 @@ export interface GitFetchOptions {
   /** Lines of known_hosts. */
   readonly knownHosts?: string;
   readonly env: Readonly<Record<string, string | undefined>>;
+  /** Gets the commit that `revision` has turned out to be. */
+  readonly onCommit?: (commit: string) => void;
 }
 
 const FETCH_TIMEOUT_MS = 60_000;
@@ -101,6 +103,7 @@ export async function fetchRepository(options: GitFetchOptions, signal: AbortSig
     const fetch = ['fetch', '--quiet', '--depth', '1', '--no-tags', '--', options.repo, options.revision];
     await retryDownload(() => git('-C', tree, ...fetch), { clock: wallClock, signal: limit });
     await git('-C', tree, '-c', 'core.symlinks=false', 'checkout', '--quiet', '--detach', 'FETCH_HEAD');
+    options.onCommit?.((await git('-C', tree, 'rev-parse', 'HEAD')).trim());
     return await readCheckout(tree);
   } catch (reason) {
     signal.throwIfAborted();

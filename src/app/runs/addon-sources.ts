@@ -58,6 +58,7 @@ export function addonSources(
       refuseFinding(chartFinding(confinement, command.source));
     return program(command, session, signal);
   };
+  let fetchedCommit: string | undefined;
   return {
     env: host.env,
     secret: (reference) => secrets.resolve(reference),
@@ -67,6 +68,7 @@ export function addonSources(
     template: (command, signal) => helm(command, undefined, signal),
     chartLogin: chartLoginsOf(cluster, secrets),
     helmImage: podImages(cluster).helm,
+    fetchedCommit: () => fetchedCommit,
     async readRepository({ checkout, repo = '', revision = 'HEAD', credentials = {} }, signal) {
       if (checkout !== undefined) return readCheckout(resolve(host.cwd, checkout));
       const { username, knownHosts, password, sshKey } = credentials;
@@ -75,6 +77,7 @@ export function addonSources(
           repo,
           revision,
           env: host.env,
+          onCommit: (commit) => void (fetchedCommit = commit),
           ...(username !== undefined && { username }),
           ...(knownHosts !== undefined && { knownHosts }),
           ...(password !== undefined && { password: await secrets.resolve(password) }),

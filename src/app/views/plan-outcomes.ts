@@ -68,6 +68,7 @@ export function outcomeRows(input: PlanViewInput): readonly OutcomeRow[] {
     ...settingRows(input),
     ...(detailed.length <= MAX_DETAILED_ROWS ? detailed : nodeRows(input, false)),
     ...clusterRows(input),
+    ...chartRows(input),
   ];
   return rows.length > 0 ? [...rows, ...resumedBringUpRows(input)] : waitRows(input);
 }
@@ -104,6 +105,15 @@ function clusterRows(input: PlanViewInput): readonly OutcomeRow[] {
   return [...groupBy(steps, (step) => outcomeOf(step).change === 'remove').values()]
     .map((alike) => mergeOutcomes(alike, true))
     .map(({ change, text }) => ({ change, names: 'cluster', text }));
+}
+
+/** Says which versions the plan installs, and where they come from. */
+export function chartRows({ plan }: PlanViewInput): readonly OutcomeRow[] {
+  const charts = plan.steps.flatMap((step) => outcomeOf(step).charts ?? []);
+  return [...groupBy(charts, ({ origin }) => origin)].map(([origin, alike]) => ({
+    names: '',
+    text: `from ${origin}: ${alike.map(({ title }) => title).join(', ')}`,
+  }));
 }
 
 /** Rows for a plan that only waits. */

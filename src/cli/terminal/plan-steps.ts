@@ -1,4 +1,5 @@
 /** Formats a plan for `--verbose`: each step with its impact, what it waits for, and why. */
+import { chartRows } from '../../app/views/plan-outcomes.ts';
 import { kindOf, type Impact, type Plan } from '../../lifecycle/core/index.ts';
 import type { Colours } from '../output.ts';
 import type { PlanScreen } from './plan-screen.ts';
@@ -9,10 +10,12 @@ import { renderProseTable } from './table.ts';
 /** Returns one string per paragraph. */
 export function renderSteps(screen: PlanScreen): readonly string[] {
   const { plan } = screen;
+  const charts = chartRows(screen).map(({ text }) => `  ${text}`);
   return [
     renderTable(screen),
     ...renderArgumentSection(plan, 'Virtual machines that will be created', 'hardware'),
     ...renderArgumentSection(plan, 'Talos will be installed on', 'disk'),
+    ...(charts.length === 0 ? [] : [['Charts that will be installed', ...charts].join('\n')]),
   ];
 }
 

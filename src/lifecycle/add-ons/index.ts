@@ -10,9 +10,10 @@ export { addonState, wantedRecipes } from './addon-state.ts';
 export { ciliumBeforeKernel, ciliumKernelFindings } from './cilium-kernel.ts';
 export { pinnedLinks, readChainLinkFindings } from './pinned-links.ts';
 export { planAddons } from './plan-addons.ts';
-export { readChainFindings, withChainFindings } from './read-chain.ts';
+export { checkCheckout, type CheckoutVerdict } from './outdated-checkout.ts';
+export { readChain, readChainFindings, withChainFindings, type ChainReading } from './read-chain.ts';
 export { removalsFirst } from './removals-first.ts';
-export { readCniImages } from './steps/install-addon.ts';
+export { installAddon, readCniImages } from './steps/install-addon.ts';
 export { planAddonRemovals, undecidedFeatures } from './steps/remove-addon.ts';
 
 export const ADD_ONS_STEPS: readonly StepDefinition[] = [installAddon, removeAddon, restartAddon, tryAddon];

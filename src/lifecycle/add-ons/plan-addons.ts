@@ -172,11 +172,14 @@ function installStep(
   const isUnseen = observation.platform?.kind === 'unread' && mayClusterExist(draft);
   const joining = isCni && isAlreadyApplied ? joiningNodes(draft) : [];
   if (isCni && isAlreadyApplied && joining.length === 0 && isOthersRollout(state, observation)) return undefined;
+  const { version, origin, digest } = draft.input.chainSources?.find(({ addon }) => addon === recipe.name) ?? {};
   const step = installAddon.make(draft, {
     item: recipe.name,
     args: {
       ...wanted,
       next: recipe.next ?? '',
+      version,
+      origin,
       ...(isUnseen && { isUnseen }),
       ...optional('needsNoNetwork', recipe.needsNoNetwork),
       ...(runsNoPods(recipe) && { runsNoPods: true }),
@@ -190,6 +193,8 @@ function installStep(
         ? `the add-ons of the cluster could not be read${isCni ? originText(observation) : ''}`
         : installText(recipe, state, observation),
     impact: isAlreadyApplied ? 'none' : 'live',
+    // A saved plan must not install another chart than it has shown.
+    facts: digest === undefined ? [] : [{ path: `git/${recipe.name}`, digest }],
     preconditions: ['no other CNI runs in the cluster', 'its objects have no other owner'],
     waitsFor: plannedStepIds(draft, [
       'kubernetes-api',

@@ -2,7 +2,7 @@
 import { checkChain } from './check-chain.ts';
 import { Forecast } from '../../addons/chain/forecast.ts';
 import type { Recipe } from '../../addons/recipe.ts';
-import { recipeFromGit, recipesOf } from '../../addons/recipes.ts';
+import { recipesOf } from '../../addons/recipes.ts';
 import type { AddonSources } from '../../addons/sources.ts';
 import { servedApis } from '../../kubernetes/addons/kinds.ts';
 import { valueOf, type PlatformObservation } from '../../observe/facts/observation.ts';
@@ -19,11 +19,27 @@ import { configValues } from '../../talos/config-values.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import { gitOpsOf } from '../../spec/gitops.ts';
 import { findLockedSecret, findMissingDecryptionSecret } from './chain-age-keys.ts';
+import { completeFromGit, readChainSources, type ChainDeps } from './chain-sources.ts';
 
-/** The part of a run that the check needs. An import has no more. */
-type ChainDeps = Pick<RunDeps, 'cluster' | 'rendered'> & {
-  readonly tools: Pick<RunDeps['tools'], 'addons' | 'cniInGit' | 'kubernetes'>;
-};
+export type ChainReading = Pick<PlanInput, 'chainFindings' | 'chainSources'>;
+
+/** What a plan must know of the items that it may install. Without `platform`, those are all. */
+export async function readChain(
+  deps: RunDeps,
+  platform: PlatformObservation | undefined,
+  signal: AbortSignal,
+): Promise<ChainReading> {
+  const due = chainOf(deps).filter((recipe) => isDue(recipe, platform));
+  // Comes first, since rendering takes long enough for a `git pull` to come between the files and their commit.
+  const chainSources = await readChainSources(deps, due, platform, signal);
+  return { chainSources, chainFindings: await readChainFindings(deps, platform, signal) };
+}
+
+function chainOf({ cluster }: ChainDeps): readonly Recipe[] {
+  if (cluster.bootstrap === undefined || cluster.bootstrap.unreadable !== undefined) return [];
+  // A rebuild writes the saved Secrets anew.
+  return recipesOf(cluster).filter(({ follows, onlyMissing }) => follows !== undefined && !onlyMissing);
+}
 
 /** Without `platform`, the whole chain is checked for a new cluster. */
 export async function readChainFindings(
@@ -33,19 +49,13 @@ export async function readChainFindings(
 ): Promise<readonly Finding[]> {
   const { cluster, tools } = deps;
   const { addons } = tools;
-  if (cluster.bootstrap === undefined || cluster.bootstrap.unreadable !== undefined || addons === undefined) return [];
-  // A rebuild writes the saved Secrets anew.
-  const chain = recipesOf(cluster).filter(({ follows, onlyMissing }) => follows !== undefined && !onlyMissing);
-  const due = chain.filter((recipe) => platform === undefined || isDue(recipe, platform));
+  if (addons === undefined) return [];
+  const chain = chainOf(deps);
+  const due = chain.filter((recipe) => isDue(recipe, platform));
   // Also those that are not due: a plan may restore a deleted Secret.
   const inClear = await clearSecretFindings(chain, addons.sources, signal);
   if (due.length === 0) return inClear;
-  const complete = async (recipe: Recipe): Promise<Recipe> => {
-    // The plan warns by itself if the CNI of `network.cni` cannot be read from Git.
-    const inGit = recipe.name === 'cni' ? await tools.cniInGit?.(signal).catch(() => undefined) : undefined;
-    if (inGit?.kind === 'held') return recipeFromGit(recipe, inGit.chart);
-    return addons.gitItems.complete(recipe, cluster, signal);
-  };
+  const complete = (recipe: Recipe): Promise<Recipe> => completeFromGit(deps, recipe, signal);
   const forecast = await startForecast(deps, platform, signal);
   const { sources } = addons;
   const findings = [
@@ -99,7 +109,8 @@ async function ageKeyFindings(
   ];
 }
 
-function isDue({ name }: Recipe, { addons, foreignAddons = [], leftToGit = [] }: PlatformObservation): boolean {
+function isDue({ name }: Recipe, platform: PlatformObservation | undefined): boolean {
+  const { addons = [], foreignAddons = [], leftToGit = [] } = platform ?? {};
   if (leftToGit.includes(name) || foreignAddons.some((addon) => addon.name === name)) return false;
   const installed = addons.find((addon) => addon.name === name);
   return installed?.digest === undefined || installed.preview !== undefined;
@@ -135,5 +146,5 @@ export async function withChainFindings(deps: RunDeps, input: PlanInput, signal:
   const { platform, nodes } = input.observation;
   // A cluster whose add-ons cannot be read for a moment is not a new one. Nothing shows that an item is due, and no finding could stop its run.
   if (platform?.kind === 'unread' && nodes.some(hasEtcd)) return input;
-  return { ...input, chainFindings: await readChainFindings(deps, platform && valueOf(platform), signal) };
+  return { ...input, ...(await readChain(deps, platform && valueOf(platform), signal)) };
 }

@@ -14,6 +14,7 @@ import {
 import { isLocked } from '../../observe/facts/volumes.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { controlPlanes, type NodeSpec } from '../../spec/model.ts';
+import { installAddon } from '../add-ons/index.ts';
 import { planCluster } from '../apply/index.ts';
 import { consentsOf } from '../core/plan/invariants.ts';
 import { barringFindings, subplanForNodes, type Plan, withoutSteps } from '../core/plan/plan.ts';
@@ -27,7 +28,7 @@ import { lockedFinding, volumeNeeds } from '../volumes/index.ts';
 import { optional } from '../../base/record.ts';
 import { findingsAboutSteps } from '../core/plan/consequences.ts';
 import { predictsFailure, RULES } from '../../reference/rules/rules.ts';
-import { traitsOf } from '../core/step/step-kind.ts';
+import { outcomeOf, traitsOf } from '../core/step/step-kind.ts';
 
 const WIPED = 'it is wiped';
 
@@ -81,9 +82,16 @@ export function announceBuild(draft: Draft, only: string | undefined): readonly 
   draft.consents.push(...publishConsents(input, [...steps, ...plan.steps]));
   const node = input.cluster.nodes.find(({ name }) => name === only) ?? controlPlanes(input.cluster)[0];
   const upgrades = upgrade.among(plan.steps).map((step) => step.node);
+  const installs = only === undefined ? installAddon.among(plan.steps) : [];
   buildAnew.add(draft, {
     ...(only !== undefined && { node: only }),
-    args: { talos: node?.talos ?? '', kubernetes: node?.kubernetes ?? '', ...(upgrades.length > 0 && { upgrades }) },
+    args: {
+      talos: node?.talos ?? '',
+      kubernetes: node?.kubernetes ?? '',
+      ...(upgrades.length > 0 && { upgrades }),
+      ...chartArguments(installs),
+    },
+    facts: installs.flatMap(({ facts }) => facts),
     because: 'the last phase of a rebuild is `ichor apply`',
     waitsFor: steps.map(({ id }) => id),
     waitingFor: 'the next plan',
@@ -104,6 +112,12 @@ export function announceBuild(draft: Draft, only: string | undefined): readonly 
     ...upgradeNoteFindings(input, new Map(rebuilt.map(({ name, talos }) => [name, talos])), only === undefined),
     ...newerReleaseFindings(input),
   ];
+}
+
+function chartArguments(installs: readonly Step[]): { readonly charts?: Texts; readonly origins?: Texts } {
+  const charts = installs.flatMap((step) => outcomeOf(step).charts ?? []);
+  if (charts.length === 0) return {};
+  return { charts: charts.map(({ title }) => title), origins: charts.map(({ origin }) => origin) };
 }
 
 /**

@@ -14,6 +14,18 @@ export const REBUILD_RULES = {
     'To wipe the machines once more, add `--again`.',
     'in-plan',
   ],
+  'checkout-behind': [
+    'warning or notice',
+    'The checkout lacks the commit that the cluster has synced. If its bootstrap chain differs from what runs, the rebuild needs a consent.',
+    'Run `git pull`.',
+    'in-plan',
+  ],
+  'checkout-not-compared': [
+    'warning',
+    'Ichor cannot tell whether the checkout is outdated: the cluster is down or syncs no Git commit, or the clone is shallow or cannot be asked.',
+    'Make sure that the folder has the current versions.',
+    'in-plan',
+  ],
   'rebuild-other-flux': [
     'warning',
     'flux-operator runs Flux, and the rebuilt cluster gets the published manifest instead.',

@@ -67,6 +67,9 @@ export type InstallStep = ClusterStep<
     /** The old and new versions, if an update changes the version. */
     from?: string;
     to?: string;
+    /** In the bootstrap chain: the chart's version, and the commit or file that gives it. */
+    version?: string;
+    origin?: string;
     disruptsPods?: true;
     awaitsOnlyAgent?: true;
     /** Rollback advice, shown if the update fails. */
@@ -103,12 +106,15 @@ export const installAddon = defineStep<InstallStep>({
   }),
   outcome: ({ args }) => {
     if (args.isApplied === true) return NO_OUTCOME;
-    if (args.isUnseen === true) return { does: [`apply ${args.title} only if it is missing or differs`] };
+    const { title, version, origin } = args;
+    const charts = origin === undefined ? [] : [{ title: [title, version ?? []].flat().join(' '), origin }];
+    if (args.isUnseen === true) return { does: [`apply ${title} only if it is missing or differs`], charts };
     const text = actionText(args);
     return {
       change: args.isUpdate === true ? 'change' : 'add',
       goal: text,
       does: args.product === 'cilium' && args.to !== undefined ? ['pull the new images', text] : [text],
+      charts,
       settings: args.changes?.map((change) => `${args.title}: ${change}`),
       next: (args.isUpdate !== true && args.next) || undefined,
     };

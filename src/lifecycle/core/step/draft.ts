@@ -173,6 +173,17 @@ export interface PlanInput {
   readonly reviewedSteps?: ReadonlySet<string> | undefined;
   /** What rendering the bootstrap chain has shown. Only operations that apply the file render it. */
   readonly chainFindings?: readonly Finding[] | undefined;
+  /** The charts of the chain that the plan may install. */
+  readonly chainSources?: readonly ChainSource[] | undefined;
+}
+
+export interface ChainSource {
+  readonly addon: string;
+  readonly version?: string;
+  /** The text that follows "from": `commit 1a2b3c4d5e6f in ./`. */
+  readonly origin: string;
+  /** A keyed digest of the chart, version and values, if they come from Git. */
+  readonly digest?: string;
 }
 
 export interface NodeDifference {

@@ -17,6 +17,8 @@ export interface Outcome {
   readonly goal?: string | undefined;
   /** Changed settings. Each gets a line of its own, with all nodes that have it. */
   readonly settings?: Texts | undefined;
+  /** The charts that the step installs, such as `cilium 1.20.5`. Those of one origin share a line. */
+  readonly charts?: readonly { readonly title: string; readonly origin: string }[] | undefined;
   /** A node-specific fact, such as the disk model. Shown in brackets after `does`, unless that makes the plan too long. */
   readonly detail?: string | undefined;
   /** Shows the outcome on the cluster's line, although the step runs on a node. */

@@ -7,6 +7,9 @@ import type { ClusterStep, NodeStep, Step, Texts } from '../../core/step/step.ts
 import { isOff } from '../../vms/index.ts';
 import { removeMarks } from '../rebuild-marks.ts';
 
+/** `charts` are those of the bootstrap chain, and `origins` has the commit or file of each. */
+type BuildStep = Step<{ talos: string; kubernetes: string; upgrades?: Texts; charts?: Texts; origins?: Texts }>;
+
 /** True once the facts needed to plan the wipe are read: what the machine would lose, and whether it has a rebuild mark. */
 export function isSettled(seen: NodeObservation): boolean {
   const { reached, facts } = seen;
@@ -52,7 +55,7 @@ export const removeRebuildMarks = defineStep<ClusterStep<{ nodes: Texts }>>({
 });
 
 /** A placeholder for the reinstall, so that the user approves it together with the wipes. The next round plans the real steps like `apply`. */
-export const buildAnew = defineStep<Step<{ talos: string; kubernetes: string; upgrades?: readonly string[] }>>({
+export const buildAnew = defineStep<BuildStep>({
   kind: 'build-anew',
   scope: 'node',
   reads: [],
@@ -63,6 +66,7 @@ export const buildAnew = defineStep<Step<{ talos: string; kubernetes: string; up
       buildText(step),
       ...(step.args.upgrades ? [`upgrade the existing Talos install on ${step.args.upgrades.join(', ')}`] : []),
     ],
+    charts: step.args.charts?.map((title, index) => ({ title, origin: step.args.origins?.[index] ?? '' })),
     change: 'add',
   }),
   judge: () => ({ kind: 'replan', why: 'the machines are empty' }),
