@@ -23,6 +23,14 @@ export const RECORDS = {
     holds: 'keyed digests of the settings that the file had for each node; they decide what is removed from a node',
     removed: 'never',
   },
+  commits: {
+    name: 'ichor-commits',
+    on: 'ConfigMap',
+    version: 1,
+    holds:
+      'the last 20 commits of the cluster file that have changed something, each with computer, time and keyed digests of its changes; they reveal an outdated checkout',
+    removed: 'never',
+  },
   variables: {
     name: 'ichor-variables',
     on: 'ConfigMap',

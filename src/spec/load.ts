@@ -55,7 +55,11 @@ export async function loadCluster(options: LoadOptions): Promise<LoadResult> {
   const mistakes = [...checked, ...hiddenBefore];
   found.push(...mistakes.map(({ finding }) => finding));
   const readable = withMistakesCorrected(correctedTree, hiddenBefore);
-  const assembled = await makeCluster({ ...options, readRecorded: readFile }, readable, reportedPaths(mistakes));
+  const assembled = await makeCluster(
+    { ...options, readRecorded: readFile, sources },
+    readable,
+    reportedPaths(mistakes),
+  );
   if (isWholeFile) found.push(...assembled.findings);
   const isWhole = !hasErrors(found);
   if (assembled.cluster !== undefined) {
@@ -138,7 +142,7 @@ function reportedPaths(checked: readonly PlacedFinding[]): ReadonlySet<string> {
 
 /** Returns no cluster if a required value was removed as invalid, which is already reported. */
 async function makeCluster(
-  options: LoadOptions & { readonly readRecorded: ReadFile },
+  options: LoadOptions & { readonly readRecorded: ReadFile; readonly sources: ReadonlyMap<string, string> },
   tree: MapTree,
   leftOut: ReadonlySet<string>,
 ): Promise<{
@@ -167,7 +171,7 @@ async function makeCluster(
     readThirdPartyFile: options.readFile,
   });
   return {
-    cluster: assembled.cluster,
+    cluster: { ...assembled.cluster, filesRead: () => [...options.sources.keys()] },
     classless: resolved.classless,
     findings: [...resolved.findings, ...assembled.findings],
   };

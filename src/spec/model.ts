@@ -376,6 +376,8 @@ export interface Cluster {
   readonly literal?: readonly string[];
   /** The nodes in cluster file order. The first control plane is the one that is bootstrapped. */
   readonly nodes: readonly NodeSpec[];
+  /** The paths of the cluster file and of the layers, patches and values that it includes. */
+  filesRead?(): readonly string[];
   /** The origin of the value at a cluster file path, such as `['nodes','cp-1','address']`. */
   originOf(path: readonly (string | number)[]): Origin | undefined;
 }

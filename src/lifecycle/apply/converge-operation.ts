@@ -21,6 +21,7 @@ import { criticalPathMs } from '../core/step/estimates.ts';
 import { traitsOf } from '../core/step/step-kind.ts';
 import { keepDrained, recordInstallers } from '../talos-upgrade/index.ts';
 import { rebuildMarkOn, clearEndingNote, writeEndingNote, removeMarks, type RebuildScope } from '../teardown/index.ts';
+import { findUndoneCommits, recordCommit } from './applied-commits.ts';
 import { awaitEffects } from './await-effects.ts';
 import { withRebootForGrowth } from './growing-volumes.ts';
 import { endBeforeTransport, powersClusterOff, refusePartialMove } from './move-house.ts';
@@ -48,8 +49,11 @@ export function converge({ nodes, rebuilds }: ConvergeWork = {}): Operation {
     withoutLease: 'runs',
     converges: true,
     completeInput: withChainFindings,
-    // A rebuild is meant to give an empty cluster, so unused backups are not reported.
-    ...(rebuilds === undefined && { readFindings: findUnusedBackup }),
+    readFindings: async (deps, plan, signal, input) => [
+      // A rebuild is meant to give an empty cluster, so unused backups are not reported.
+      ...(rebuilds === undefined ? await findUnusedBackup(deps, plan, signal) : []),
+      ...(await findUndoneCommits(deps, plan, signal, input)),
+    ],
     plan(input) {
       const whole = planCluster(input);
       if (powersClusterOff(whole)) return nodes === undefined ? whole : refusePartialMove();
@@ -114,6 +118,7 @@ async function perform(run: Run, begun: ReadonlySet<string> = new Set()): Promis
   // Record which settings come from the file before sending any, in case the run is killed.
   await deps.recordApplied?.('begun', input.observation, signal, steps);
   await recordInstallers(run);
+  const isCommitRecorded = await recordCommit(run);
   await noteNewCluster(run);
   // Like `ichor shutdown`, a move to another place does not wait for a window.
   if (powersClusterOff(run.plan)) return runSteps(run.engine, steps, signal);
@@ -122,6 +127,8 @@ async function perform(run: Run, begun: ReadonlySet<string> = new Set()): Promis
     stepWindowState(step, { ...input, begun, observation, now: deps.clock.now() }).kind === 'open';
   const { outcomes, refusal } = await runStepsWatched({ ...run.engine, isInTime }, steps, request.askToWait, signal);
   if (signal.aborted) return outcomes;
+  // Kubernetes, which stores the record, may have come up during this round.
+  if (!isCommitRecorded) await recordCommit(run);
   if (refusal !== undefined) throw refusal;
   if (outcomes.some(({ kind }) => kind === 'failed')) {
     const hasUnsent = outcomes.some(({ kind, step }) => kind !== 'done' && (traitsOf(step).sends ?? []).length > 0);

@@ -210,6 +210,12 @@ export const MACHINE_RULES = {
     "The node's name belongs to another running machine.",
     'Rename one of them, or remove the old one first.',
   ],
+  'file-behind': [
+    'warning',
+    'The file would undo a change that was applied from a commit which this checkout lacks.',
+    'Run `git pull`, and plan again.',
+    'in-plan',
+  ],
   'node-edited': [
     'warning or notice',
     'Someone changed a label, annotation or taint on the Node by hand.',

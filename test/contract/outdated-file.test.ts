@@ -1,0 +1,141 @@
+/** Two people apply one cluster file from their own clones, in sequence. A plan warns if it would undo what its clone lacks. */
+import { cpSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, describe, expect, test } from 'vitest';
+import { gitHistories } from '../../src/app/project/git-history.ts';
+import { shortCommit } from '../../src/base/git-history.ts';
+import { getRecord, putRecord, RECORDS, removeRecord } from '../../src/kubernetes/records.ts';
+import { operations } from '../../src/lifecycle/subjects.ts';
+import { CommandFolder } from '../support/cli-in-process.ts';
+import { FILE, line } from '../support/edited-cluster.ts';
+import { operatorWorld, type OperatorWorld } from '../support/example-world.ts';
+import { GitRepository } from '../support/git-repository.ts';
+
+const { signal } = new AbortController();
+const folder = new CommandFolder();
+afterAll(() => folder.remove());
+
+const CLUSTER = `${FILE.replace(line('w-1', 21), '')}patches: ["@tuning.yaml"]\n`;
+const sysctls = (values: Record<string, string>) => ({
+  'tuning.yaml': JSON.stringify({ machine: { sysctls: values } }),
+});
+const swappiness = (value: string, more = {}) => sysctls({ 'vm.swappiness': value, ...more });
+
+const bob = new GitRepository(folder.path('bob'));
+bob.commit({ 'cluster.yaml': CLUSTER, ...swappiness('5') });
+const anna = new GitRepository(folder.path('anna'), bob.folder);
+const pull = () => anna.git('pull', '--quiet');
+
+describe('two clones of one cluster file', { timeout: 300_000 }, () => {
+  let inside: OperatorWorld | undefined;
+  const command = async ({ folder: cwd }: { readonly folder: string }): Promise<OperatorWorld> => {
+    const read = (name: string): string => readFileSync(join(cwd, name), 'utf8');
+    const world = await operatorWorld(
+      { text: read('cluster.yaml'), files: { 'tuning.yaml': read('tuning.yaml') } },
+      {
+        ...(inside && { inside }),
+        computer: cwd === bob.folder ? 'bob' : 'anna',
+        gitHistory: gitHistories({ cwd, env: { PATH: process.env['PATH'] } }),
+      },
+    );
+    inside ??= world;
+    return world;
+  };
+  const apply = async (clone: GitRepository) => expect(await (await command(clone)).apply()).toMatchObject({ exit: 0 });
+  const warnings = async (clone: { readonly folder: string }, operation = operations.apply()) => {
+    const { plan } = await (await command(clone)).using((opened) => opened.preview(operation, signal));
+    return plan.findings.filter(({ rule }) => rule === 'file-behind').map(({ message, hint }) => `${message}. ${hint}`);
+  };
+
+  test('a clone that is older than the bring-up is told that it may undo it', async () => {
+    const commit = shortCommit(bob.commit(swappiness('10')));
+    await apply(bob);
+
+    expect(await warnings(anna)).toEqual([expect.stringMatching(`may undo what bob .* from commit ${commit}`)]);
+    pull();
+    expect(await warnings(anna)).toEqual([]);
+  });
+
+  test('a plan or a rebuild that would undo a missing commit names it, with the advice to pull', async () => {
+    const commit = shortCommit(bob.commit(swappiness('20', { 'net.core.somaxconn': '4096' })));
+    bob.commit({ 'README.md': 'Hello' });
+    await apply(bob);
+    const warning = expect.stringMatching(
+      `^the file would undo what bob applied on 2026-01-15 .* from commit ${commit}, which this checkout lacks: machine.sysctls.* machine.sysctls.*git pull`,
+    );
+
+    expect(await warnings(anna)).toEqual([warning]);
+    anna.git('fetch', '--quiet');
+    expect(await warnings(anna, operations.rebuildAll())).toEqual([warning]);
+  });
+
+  test('a revert gets no warning, even without later commits of other files', async () => {
+    anna.git('merge', '--quiet', 'origin/main~1');
+    anna.git('revert', '--no-edit', 'HEAD');
+
+    expect((await (await command(anna)).plan()).plan.steps).not.toEqual([]);
+    expect(await warnings(anna)).toEqual([]);
+    anna.git('reset', '--quiet', '--hard', 'origin/main');
+  });
+
+  test('neither a shallow clone nor a folder without a repository gets a warning', async () => {
+    const shallow = new GitRepository(folder.path('shallow'), '--depth=1', `file://${bob.folder}`);
+    shallow.commit(swappiness('10'));
+    expect(await warnings(shallow)).toEqual([]);
+
+    const plain = folder.path('plain');
+    cpSync(shallow.folder, plain, { recursive: true, filter: (path) => !path.endsWith('.git') });
+
+    expect(await warnings({ folder: plain })).toEqual([]);
+  });
+
+  test('changes that were applied uncommitted count for other clones, until those have pulled them', async () => {
+    bob.write(swappiness('30', { 'net.core.somaxconn': '4096' }));
+    await apply(bob);
+    expect(await warnings(anna)).toEqual([expect.stringContaining('from uncommitted changes')]);
+
+    bob.git('checkout', '--', '.');
+    expect(await warnings(bob)).toEqual([]);
+
+    bob.commit(swappiness('30', { 'net.core.somaxconn': '4096' }));
+    pull();
+    anna.write(swappiness('20', { 'net.core.somaxconn': '4096' }));
+    expect(await warnings(anna)).toEqual([]);
+    anna.git('checkout', '--', '.');
+  });
+
+  test('a commit that was rewritten after its run does not trouble the next change of its setting', async () => {
+    bob.commit(swappiness('40'));
+    await apply(bob);
+    bob.commit({ 'README.md': 'Squashed' }, '--amend');
+    bob.commit(swappiness('50'));
+
+    expect(await warnings(bob)).toEqual([]);
+  });
+
+  test('an older Kubernetes version is recognised, although no step is planned for it', async () => {
+    await apply(bob);
+    pull();
+    bob.commit({ 'cluster.yaml': CLUSTER.replace('v1.33.6', 'v1.34.3') });
+    await apply(bob);
+
+    expect(await warnings(anna)).toEqual([expect.stringContaining('lacks: the Kubernetes version')]);
+  });
+
+  test('a record of a newer Ichor is left alone, and a cluster without one plans nothing and gets none', async () => {
+    const world = await command(bob);
+    const newer = { ...RECORDS.commits, version: 2 };
+    await world.withKubernetes(({ objects }) => putRecord(objects, newer, { data: { other: 'form' } }));
+    bob.commit(swappiness('60'));
+    await apply(bob);
+    expect((await world.withKubernetes(({ objects }) => getRecord(objects, newer)))?.['data']).toEqual({
+      other: 'form',
+    });
+
+    await world.withKubernetes(({ objects }) => removeRecord(objects, newer));
+
+    expect(await (await command(bob)).apply()).toMatchObject({ exit: 0, outcomes: [] });
+    expect(await world.withKubernetes(({ objects }) => getRecord(objects, newer))).toBeUndefined();
+    expect(await warnings(anna)).toEqual([]);
+  });
+});
