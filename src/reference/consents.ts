@@ -85,7 +85,9 @@ export const CONSENTS: Readonly<Record<string, readonly [allows: string, shortFo
     "Not waiting for `longhorn`, `ceph`, `cnpg`, `tuppr`, `system-upgrade-controller` or one of the cluster file's `gates`.",
   ],
   'skip:gates': ['Not waiting for any gate.', 'gates'],
-  'skip:bootstrap-check': ['A rebuild whose bootstrap chain could not be rendered first.'],
+  'skip:bootstrap-check': [
+    'A rebuild whose bootstrap chain could not be rendered first, or comes from an outdated checkout.',
+  ],
   'skip:window': ['Not waiting for a maintenance window.', 'window'],
   'overwrite:etcd': [
     'Restoring a backup over a running cluster. Everything that Kubernetes has stored since the backup is lost.',

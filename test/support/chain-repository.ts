@@ -40,7 +40,7 @@ export function helmRelease(
 
 export const DNS_VALUES = { service: { clusterIP: '10.96.0.10' } };
 
-const REPOSITORY: Readonly<Record<string, string>> = {
+export const REPOSITORY: Readonly<Record<string, string>> = {
   'cluster/apps.yaml': ROOT,
   ...helmRelease('kube-system', 'cilium', {
     securityContext: { privileged: true },

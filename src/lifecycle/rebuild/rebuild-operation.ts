@@ -6,7 +6,7 @@ import { IchorError } from '../../base/errors.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { Cluster } from '../../spec/model.ts';
-import { converge, validateOnNodes } from '../apply/index.ts';
+import { converge, findUndoneCommits, validateOnNodes } from '../apply/index.ts';
 import { applyConfig } from '../bring-up/index.ts';
 import { runSteps, type StepOutcome } from '../core/engine/engine.ts';
 import { planOf } from '../core/plan/finish-plan.ts';
@@ -32,7 +32,14 @@ import { optional } from '../../base/record.ts';
 import type { Observation } from '../../observe/facts/observation.ts';
 import { readCniFact } from '../../observe/observer/cni-in-git.ts';
 import type { Consent } from '../core/consent/consent.ts';
-import { readChainFindings, readChainLinkFindings, withChainFindings } from '../add-ons/index.ts';
+import {
+  checkCheckout,
+  readChain,
+  readChainLinkFindings,
+  withChainFindings,
+  type ChainReading,
+  type CheckoutVerdict,
+} from '../add-ons/index.ts';
 
 export interface RebuildWork {
   /** Wipes the whole system disk of bare-metal nodes, which then install from their boot medium. */
@@ -47,6 +54,8 @@ export interface Facts extends Readonly<RebuildState> {
   readonly cniInGit?: Observation['cniInGit'];
   /** What rendering the bootstrap chain for the new cluster has shown. */
   readonly chainFindings?: readonly Finding[];
+  readonly chainSources?: ChainReading['chainSources'];
+  readonly checkout?: CheckoutVerdict;
 }
 
 /** State carried between the rounds of a run. */
@@ -63,11 +72,12 @@ export function rebuildAll({
   ...work
 }: RebuildWork & { readonly keep?: readonly string[] } = {}): Operation<Facts> {
   const teardown = { isRebuilt: true, off: false, wholeDisk: work.wipeDisk === true, keep };
-  return createRebuildOperation(undefined, work, (input, outliving) => {
+  return createRebuildOperation(undefined, work, (input, { outliving, checkout: { finding, consent } = {} }) => {
     const draft = draftOf(input);
     planClusterTeardown(draft, teardown);
     if (draft.steps.length === 0) return planOf(draft);
-    draft.findings.push(...outliving, ...announceBuild(draft, undefined));
+    draft.findings.push(...outliving, ...(finding === undefined ? [] : [finding]), ...announceBuild(draft, undefined));
+    if (consent !== undefined) requestConsent(draft, consent);
     if (input.chainFindings?.some(({ rule }) => rule === 'bootstrap-not-rendered'))
       requestConsent(draft, UNCHECKED_CHAIN);
     return planOf(draft);
@@ -88,7 +98,7 @@ export function rebuild({ node, ...work }: RebuildWork & { readonly node: string
 function createRebuildOperation(
   node: string | undefined,
   { again = false }: RebuildWork,
-  planWipes: (input: PlanInput, outliving: readonly Finding[]) => Plan,
+  planWipes: (input: PlanInput, facts: Facts) => Plan,
 ): Operation<Facts> {
   const scope: RebuildScope = node === undefined ? 'cluster' : 'node';
   const rebuildStates = new WeakMap<RunDeps, RebuildState>();
@@ -106,6 +116,7 @@ function createRebuildOperation(
     withoutLease: 'runs',
     converges: true,
     completeInput: withChainFindings,
+    readFindings: findUndoneCommits,
     goesOn: isWiping,
     stoppedHint: `Run the same command again${again ? ', without --again' : ''}${node === undefined ? '' : `, and without a consent \`forget:${node}\``}. It continues, and wipes nothing that is already rebuilt.`,
     async read(deps, input, signal) {
@@ -118,17 +129,22 @@ function createRebuildOperation(
         ...(await readNotReinstalled(deps, input, signal)),
         ...(await readOutliving(deps, input, signal)),
       ];
-      const chainFindings = [
-        ...(await readChainFindings(deps, undefined, signal)),
-        ...(await readChainLinkFindings(deps, signal)),
-      ];
-      return { ...memory, outliving, chainFindings, cniInGit: await readCniFact(deps.tools.cniInGit, signal) };
+      const { chainFindings = [], chainSources } = await readChain(deps, undefined, signal);
+      return {
+        ...memory,
+        outliving,
+        chainFindings: [...chainFindings, ...(await readChainLinkFindings(deps, signal))],
+        chainSources,
+        checkout: await checkCheckout(deps, input.observation, signal),
+        cniInGit: await readCniFact(deps.tools.cniInGit, signal),
+      };
     },
     plan(input, facts) {
       const observation = { ...input.observation, ...optional('cniInGit', facts.cniInGit) };
+      const { chainFindings, chainSources } = facts;
       const wipes = facts.isBuilding
         ? undefined
-        : planWipes({ ...input, observation, chainFindings: facts.chainFindings }, facts.outliving);
+        : planWipes({ ...input, observation, chainFindings, chainSources }, facts);
       if (wipes !== undefined && isWiping(wipes)) return wipes;
       const whole = building(input).plan(withSavedSecrets(input, facts), undefined);
       const plan = withMarks(node === undefined ? whole : withoutAddonUpdates(whole), scope);
