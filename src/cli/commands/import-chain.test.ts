@@ -223,3 +223,13 @@ test('the report names the bootstrap files and scripts that the import has not r
     `not read: ${unread.join(', ')}, bootstrap/templates/ (5 files), scripts/bootstrap-apps.sh`,
   );
 });
+
+test("a helmfile's hooks are something to check, and no fault of the chain", async () => {
+  const releases = NAMES.map((name) => ({ name, inherit: [], hooks: name === 'cilium' ? [{ command: 'wait' }] : [] }));
+  const { stdout } = await runImport('topf', { ...EXAMPLE, 'helmfile.yaml': stringify({ releases }) });
+
+  const { notes, chainFindings }: Output = JSON.parse(stdout);
+
+  expect(chainFindings).toBeUndefined();
+  expect(notes).toContainEqual(expect.objectContaining({ what: expect.stringContaining('`hooks` of cilium') }));
+});

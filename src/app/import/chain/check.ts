@@ -43,16 +43,23 @@ export async function withChainFindings<Report extends ImportReport>(
   if (cluster === undefined) return report;
   const ofFile = findings.filter(({ certain, rule }) => rule === 'helmfile-hooks' || STOPS.has(certain));
   const found = redacted([...ofFile, ...(await checkChain(cluster))], report.secrets);
-  if (found.length === 0) return report;
+  // A notice, such as that of a hook, may need no action.
+  const notes = [
+    ...report.notes,
+    ...found
+      .filter(({ severity }) => severity === 'notice')
+      .map(({ message, hint = '' }) => ({ kind: 'check' as const, place: 'bootstrap', what: message, reason: hint })),
+  ];
+  const toFix = found.filter(({ severity }) => severity !== 'notice');
+  if (toFix.length === 0) return { ...report, notes };
   // The comments move the lines, so the findings keep no position.
-  const chainFindings = found.map(({ severity, rule, message, hint }) => ({
+  const chainFindings = toFix.map(({ severity, rule, message, hint }) => ({
     severity,
     rule,
     message,
     ...(hint && { hint }),
   }));
-  const toFix = found.filter(({ severity }) => severity !== 'notice');
-  return { ...report, text: withFixComments(report.text, toFix, CLUSTER_FILE), chainFindings };
+  return { ...report, notes, text: withFixComments(report.text, toFix, CLUSTER_FILE), chainFindings };
 }
 
 /** The failures that are certain in any new cluster. */
