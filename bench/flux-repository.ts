@@ -1,6 +1,6 @@
 /**
  * A Flux repository in the shape of the common home-lab template. Each release has a Kustomization of its own, which the root patches with
- * variables and defaults, and some 3 KB of values. Ten releases share a namespace.
+ * variables and defaults, and about 2 KB of values. Ten releases share a namespace.
  */
 import { stringify } from 'yaml';
 
