@@ -91,14 +91,14 @@ function valuesOf(document: GitDocument, references: References, files: GitFiles
     const source = references.find(reference, document);
     const layer = source && referencedValues(source, reference, files);
     const missing = { unknown: [`the ${String(reference['kind'])} ${String(reference['name'])}`] };
-    doubts.push(source ?? {}, layer ?? (layer === undefined && reference['optional'] === true ? {} : missing));
+    // Flux too installs the chart without an optional source that is not there yet.
+    doubts.push(source ?? {}, layer ?? (reference['optional'] === true ? {} : missing));
     if (textField(reference, 'targetPath') === undefined) values = merge(values, layer?.values ?? {});
     else targeted = merge(targeted, layer?.values ?? {});
   }
   if (listField(fieldsOf(fieldsOf(spec['chart'])['spec']), 'valuesFiles').length > 0)
     doubts.push({ unknown: ['`valuesFiles` of the chart'] });
   if ('sops' in document.fields) doubts.push({ unknown: ['its encrypted values'] });
-  if (listField(spec, 'postRenderers').length > 0) doubts.push({ unknown: ['`postRenderers`'] });
   return withDoubts<Values>({ values: merge(merge(values, fieldsOf(spec['values'])), targeted) }, ...doubts);
 }
 

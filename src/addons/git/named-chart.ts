@@ -36,7 +36,7 @@ export function findNamedChart(wanted: GitReference, repository: RepositoryChart
   if (lacking.length > 0)
     fail(
       `${chart.place} needs ${lacking.join(', ')}, which Ichor cannot get from Git`,
-      'List the file of a Secret under `bootstrap.secrets`, or give the item `values` that stand in until the first sync. `values: {}` installs it without a missing source of values.',
+      'Give the item `values` that stand in until the first sync; `values: {}` installs it without a missing source of values. If a Secret has them, list its file under `bootstrap.secrets`.',
     );
   return chart;
 }

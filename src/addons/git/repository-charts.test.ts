@@ -143,6 +143,15 @@ test.each([
     },
     {},
   ],
+  [
+    'an optional Secret that is encrypted',
+    {
+      ...ofMain(inline({ valuesFrom: [{ kind: 'Secret', name: 'sealed', valuesKey: 'SIZE', optional: true }] })),
+      'clusters/main/sealed.yaml': SEALED,
+    },
+    {},
+  ],
+  ['a post-renderer, which changes no value', ofMain(inline({ postRenderers: [{ kustomize: {} }] })), {}],
   ['an overlay that includes itself', { 'apps/main/kustomization.yaml': { resources: ['.', '../base'] } }, {}],
   [
     "Flux' patch on top of an overlay",
