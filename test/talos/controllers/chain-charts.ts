@@ -9,6 +9,9 @@ import { fluxManifest } from './images.ts';
 
 type Files = Readonly<Record<string, string>>;
 
+/** Published beside the example's version, for a bump in Git. */
+export const NEXT_COREDNS = '1.47.1';
+
 export interface ChartSite {
   /** Becomes a chart repository, which is served at `url`. */
   readonly folder: string;
@@ -29,8 +32,9 @@ export async function withStandInCharts(files: Files, site: ChartSite): Promise<
     execFileSync(helm, ['package', name, `--version=${version}`], { cwd: site.folder });
     const chart = { spec: { chart: name, version, sourceRef: { kind: 'HelmRepository', name } } };
     changed[path] = stringify({ ...release, spec: { ...release.spec, chartRef: undefined, chart } });
-    changed[sourcePath] = stringify({ ...source, kind: 'HelmRepository', spec: { url: site.url } });
+    changed[sourcePath] = stringify({ ...source, kind: 'HelmRepository', spec: { url: site.url, interval: '1h' } });
   }
+  execFileSync(helm, ['package', 'coredns', `--version=${NEXT_COREDNS}`], { cwd: site.folder });
   execFileSync(helm, ['repo', 'index', site.folder]);
   return changed;
 }
@@ -42,7 +46,7 @@ async function writeCharts({ folder, talos, kubernetes }: ChartSite): Promise<vo
     const file = join(folder, name, 'values.yaml');
     writeFileSync(file, stringify({ ...parse(readFileSync(file, 'utf8')), ...values }));
   };
-  for (const name of ['prometheus-operator-crds', 'coredns', 'flux-operator', 'flux-instance']) copy(name);
+  for (const name of ['prometheus-operator-crds', 'coredns', 'echo', 'flux-operator', 'flux-instance']) copy(name);
   copy('pod-network', 'cilium');
   const { coredns } = TALOS_VERSIONS[parseTalosVersion(talos)];
   setDefaults('cilium', { proxyImage: `registry.k8s.io/kube-proxy:${kubernetes}` });

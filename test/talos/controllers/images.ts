@@ -5,8 +5,11 @@ import { baseLayer, image, layerOf, type Image } from '../cluster/images.ts';
 import type { Controllers } from '../cluster/site.ts';
 import { TALOS_VERSIONS, type TalosVersion } from '../cluster/versions.ts';
 
-const FLUX_CONTROLLERS = ['source-controller', 'kustomize-controller'];
-const CONTROLLER_VERSION = '1.9.5';
+const FLUX_CONTROLLERS: Readonly<Record<string, string>> = {
+  'source-controller': '1.9.5',
+  'kustomize-controller': '1.9.5',
+  'helm-controller': '1.6.3',
+};
 
 /** The CNI plugin `flannel` stays our stand-in. It reads the node's pod range from a file of its own. */
 const FLANNELD = `cd /run/flannel
@@ -32,16 +35,16 @@ export async function controllerImages(talos: TalosVersion, wanted: Controllers)
     image('library/helm:latest', '/usr/bin/helm', base, helm),
   ];
   if (wanted === 'without-flux') return images;
-  for (const name of FLUX_CONTROLLERS) {
-    const layer = layerOf({ [name]: { copy: await buildReal(`${name}-${CONTROLLER_VERSION}`) } });
-    images.push({ ...image(`fluxcd/${name}:v${CONTROLLER_VERSION}`, `/${name}`, base, layer), user: '65534:65534' });
+  for (const [name, version] of Object.entries(FLUX_CONTROLLERS)) {
+    const layer = layerOf({ [name]: { copy: await buildReal(`${name}-${version}`) } });
+    images.push({ ...image(`fluxcd/${name}:v${version}`, `/${name}`, base, layer), user: '65534:65534' });
   }
   return images;
 }
 
-/** Flux' own manifest for the two controllers, with the tags of the versions that are built. */
+/** Flux' own manifest for these controllers, with the tags of the versions that are built. */
 export async function fluxManifest(): Promise<string> {
-  const args = ['install', '--export', `--components=${FLUX_CONTROLLERS.join(',')}`];
+  const args = ['install', '--export', `--components=${Object.keys(FLUX_CONTROLLERS).join(',')}`];
   const manifest = execFileSync(await buildReal('flux'), args, { encoding: 'utf8', maxBuffer: 2 ** 24 });
-  return manifest.replaceAll(/(?<=image: ghcr\.io\/fluxcd\/\S+:v)\S+/g, CONTROLLER_VERSION);
+  return manifest.replaceAll(/(?<=image: ghcr\.io\/fluxcd\/(\S+):v)\S+/g, (tag, name) => FLUX_CONTROLLERS[name] ?? tag);
 }
