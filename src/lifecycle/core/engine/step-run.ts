@@ -17,6 +17,7 @@ import type { ReleaseSlot, Limiter } from '../../../observe/discovery/concurrenc
 import { monotonicTime, nodeIn, type Observation } from '../../../observe/facts/observation.ts';
 import { namesInScope, pauseMs, observeRequestFor } from './step-polling.ts';
 import { StepReport } from './step-report.ts';
+import { createWait, RECOVERY_WAIT, type Wait } from './step-wait.ts';
 import { refusalError, WaitCauses, type WaitCause } from './wait-cause.ts';
 import { waitForChange } from './wait-for-change.ts';
 import type { Step } from '../step/step.ts';
@@ -47,18 +48,6 @@ const EARLIER_BOOT_MS = 60 * 60_000;
 const HEAD_START_PAUSE_MS = 50;
 /** The minimum downtime before a node counts as overdue, however short the step's estimate. */
 const MIN_OVERDUE_MS = 3 * 60_000;
-
-/** The condition that the step waits for while it is not done. */
-interface Wait {
-  readonly what: string;
-  readonly hint?: string;
-  /** Shown after `what`. It may change without restarting `patienceMs`. */
-  readonly note?: string;
-  readonly patienceMs?: number;
-  readonly isFault?: true;
-  /** Present while the step waits for its turn. True if it waits for steps of this run, which does not count towards its deadline. */
-  readonly isQueued?: boolean;
-}
 
 type IterationResult =
   | { readonly kind: 'end'; readonly outcome: StepOutcome }
@@ -454,22 +443,12 @@ export class StepRun {
   }
 }
 
-/** The wait for recovery, during which pods restart and may pull images, and storage resynchronises. */
-const RECOVERY_WAIT = {
-  hint: 'The node itself is back. No other node is taken down until the cluster has recovered: `kubectl get pods -A` shows what is missing.',
-  patienceMs: 45 * 60_000,
-};
-
 /**
  * True if the call may have reached the node although no response came back. The code is `interrupted` when another step's poll closes the session
  * of an unresponsive node.
  */
 function isLostReply(reason: unknown): boolean {
   return reason instanceof IchorError && ['unreachable', 'deadline', 'interrupted'].includes(reason.code);
-}
-
-function createWait(what: string, hint?: string): Wait {
-  return hint === undefined ? { what } : { what, hint };
 }
 
 function createError(code: IchorErrorCode, message: string, hint: string | undefined): IchorError {

@@ -1,0 +1,21 @@
+/** The condition that the step waits for while it is not done. */
+export interface Wait {
+  readonly what: string;
+  readonly hint?: string;
+  /** Shown after `what`. It may change without restarting `patienceMs`. */
+  readonly note?: string;
+  readonly patienceMs?: number;
+  readonly isFault?: true;
+  /** Present while the step waits for its turn. True if it waits for steps of this run, which does not count towards its deadline. */
+  readonly isQueued?: boolean;
+}
+
+/** The wait for recovery, during which pods restart and may pull images, and storage resynchronises. */
+export const RECOVERY_WAIT = {
+  hint: 'The node itself is back. No other node is taken down until the cluster has recovered: `kubectl get pods -A` shows what is missing.',
+  patienceMs: 45 * 60_000,
+};
+
+export function createWait(what: string, hint?: string): Wait {
+  return hint === undefined ? { what } : { what, hint };
+}
