@@ -171,6 +171,7 @@ test('the confinement rules account for every module that starts a program', () 
     'addons/git/repository.ts',
     'addons/helm/program.ts',
     'app/netboot/netboot-evidence.ts',
+    'app/project/git-history.ts',
     'app/runs/gates.ts',
     'backup/trial-etcd.ts',
     'netboot/http/neighbours.ts',
