@@ -8,6 +8,7 @@ export const chainItemMissing: Rule = {
   title: 'The bootstrap chain lists a release that is not in Git',
   why: 'The running cluster does not need it, but a rebuild stops at it.',
   remedy: 'Remove the item from the file that lists it, or correct its name there.',
+  settings: [],
   severity: 'warning',
   find: onCluster(({ missingChainItems = [] }) => ({
     evidence: missingChainItems.map(
