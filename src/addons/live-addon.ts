@@ -166,7 +166,10 @@ function findOtherOwner(
       inventory !== undefined &&
       inventory.digest === undefined &&
       text(map(latest.record, 'info'), 'description')?.startsWith('Rollback') === true;
-    return isIchorsRevision(latest) || isRecovery ? undefined : { kind: 'helm', release: `${namespace}/${name}` };
+    if (isIchorsRevision(latest) || isRecovery) return undefined;
+    // A release of only CRDs has no core object that would name its HelmRelease.
+    const others = core.length > 0 ? [] : addon.released.flatMap(({ live }) => (live ? ownerOf(live) : []));
+    return others.find(({ kind }) => kind === 'flux') ?? { kind: 'helm', release: `${namespace}/${name}` };
   }
   const hasOwn = core.some((live) => isOwnObject(addon, live));
   const isUnfinished = inventory !== undefined && inventory.digest === undefined;

@@ -62,6 +62,8 @@ export async function expectHandOver(lab: Lab, commit: string): Promise<void> {
 
   const status = await settledStatus(lab, commit);
   expect.soft(status).toMatch(/suspended.*parked/);
+  const { text } = await lab.ichor('status --output json');
+  for (const name of chain) expect.soft(text).toMatch(new RegExp(`"owner": ?"Flux \\(HelmRelease \\S+/${name}\\)"`));
   expect.soft((await lab.ichor('plan')).text).toContain('Nothing to do');
 }
 
@@ -92,7 +94,8 @@ export async function expectBumpAndRemoval(lab: Lab, server: GitRepository): Pro
   expect(before.filter((name) => name.startsWith('echo'))).toEqual([]);
 
   await settledStatus(lab, commit);
-  expect.soft((await lab.ichor('apply --yes')).text).toContain('Nothing to do');
+  const { events } = await lab.ichor('apply --yes');
+  expect.soft(events.filter(({ kind }) => kind === 'step-started')).toEqual([]);
   expect(await revisions(lab)).toEqual(before);
   return commit;
 }
