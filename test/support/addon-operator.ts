@@ -39,6 +39,8 @@ export function addonOperator(
     digest: testDigest,
     isAdopted: (name: string) => confirmed.has(`adopt:addon/${name}`),
   };
+  // No machine has a Talos API that could pull an image.
+  const withoutTalos = { cluster: { ...cluster, nodes: [] } };
   const never = new AbortController().signal;
   const platform = (isForPlan = false) => readPlatform(parts, session, isForPlan, never);
   const observe = async (isForPlan = false): Promise<Observation> =>
@@ -71,7 +73,14 @@ export function addonOperator(
         if (judgement.kind === 'done') break;
         if (judgement.kind !== 'pending' || looks > 1_000 || (judgement.isDue && calls > 0))
           throw new Error(`${step.id} does not end: ${JSON.stringify([judgement, observation.platform])}`);
-        const context = partial({ ...parts, observation, signal, kubernetes: () => session, report: () => undefined });
+        const context = partial({
+          ...parts,
+          ...withoutTalos,
+          observation,
+          signal,
+          kubernetes: () => session,
+          report: () => undefined,
+        });
         const outcome = judgement.isDue && (await kindOf(step).action?.run(step, context));
         if (outcome?.kind === 'accepted') calls += 1;
         else await sleep(clock, pauseMs, signal);
