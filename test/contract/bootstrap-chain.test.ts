@@ -155,6 +155,7 @@ describe('a chain from Git', { timeout: 300_000 }, () => {
         }),
       },
     ],
+    ['cannot reach the Kubernetes API', CHAIN, { cni: 'none, kubeProxy: false' }],
     ['no file moved.yaml', CHAIN.replace('settings', 'moved'), {}],
     ['the variable ZONE', CHAIN.replace('settings.yaml', ''), {}],
     ['no key opens it', CHAIN, { addonSources: { readFile: failing('secret-unavailable', 'no key opens it') } }],

@@ -36,6 +36,8 @@ export class Forecast {
   /** The namespaces that admit privileged pods. Undefined if all do, or if that is unknown. */
   privilegedNamespaces: Set<string> | undefined;
   hasTalosDns = false;
+  /** Talos or a manifest runs kube-proxy, or the cluster runs already and is not judged. */
+  mayHaveKubeProxy = true;
   /** Each Secret as `namespace/name`. Undefined if there may be others. */
   secrets: Set<string> | undefined;
   /** The Secrets with which Flux is to fetch a repository. */
@@ -57,6 +59,7 @@ export class Forecast {
     const workloads = objects.filter(({ kind }) => WORKLOADS.has(kind));
     const known = OPERATOR_GROUPS.filter(([name]) => workloads.some(({ metadata }) => name.test(metadata.name)));
     this.#expectedGroups.push(...known.map(([, group]) => group));
+    this.mayHaveKubeProxy ||= workloads.some(({ metadata }) => metadata.name.includes('kube-proxy'));
     this.hasDns ||= servesClusterDns(objects, this.dns);
     this.dnsService ??= objects.find(isDnsService);
     this.hasOtherRanges ||= objects.some(({ kind }) => kind === 'ServiceCIDR');

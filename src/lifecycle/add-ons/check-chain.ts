@@ -6,7 +6,6 @@ import { map } from '../../kubernetes/objects.ts';
 import type { Manifest } from '../../kubernetes/port.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
-import { loadsModules } from '../../addons/cilium.ts';
 import { isLocalChart, renderChart, type ChartPreview } from '../../addons/helm/commands.ts';
 import { withLogin } from '../../addons/helm/login.ts';
 import type { HelmCommand } from '../../addons/helm/port.ts';
@@ -18,6 +17,7 @@ import { clusterIpsOf, isDnsService } from '../../addons/dns-service.ts';
 import { isInServiceRange } from '../../spec/cluster-dns.ts';
 import { ENFORCE_LABEL, needsPrivileges } from '../../addons/pod-security.ts';
 import { secretManifest } from '../../addons/secrets.ts';
+import { ciliumFindings } from './chain-cilium.ts';
 
 export interface ChainCheck {
   readonly sources: AddonSources;
@@ -95,7 +95,11 @@ function addToForecast(recipe: Recipe, { crds, objects }: Rendered, forecast: Fo
   // Helm resolves every kind before it creates anything, so only `crds/` helps the chart itself. Plain manifests wait for their operator.
   forecast.add(installsRelease(recipe) ? crds : [...crds, ...objects], recipe.source.namespace);
   const installed = objects.filter(({ metadata }) => metadata.annotations?.['helm.sh/hook'] === undefined);
-  const findings = [...crdFindings(recipe, installed, forecast), ...podFindings(recipe, installed)];
+  const findings = [
+    ...crdFindings(recipe, installed, forecast),
+    ...ciliumFindings(recipe, installed, forecast),
+    ...podFindings(recipe, installed),
+  ];
   forecast.add(recipe.item?.role === 'namespaces' ? recipe.objects : objects, recipe.source.namespace);
   if (recipe.name === 'cni') forecast.privilegedNamespaces?.add(recipe.source.namespace);
   return [
@@ -240,15 +244,7 @@ function crdFindings({ title }: Recipe, objects: readonly Manifest[], forecast: 
   ];
 }
 
-function podFindings(
-  { title, item, source, needsNoNetwork }: Recipe,
-  objects: readonly Manifest[],
-): readonly Finding[] {
-  const isCilium = item !== undefined && source.kind === 'chart' && /^(oci:.*\/)?cilium$/.test(source.chart);
-  if (isCilium && loadsModules(source.values) && JSON.stringify(objects).includes('"SYS_MODULE"')) {
-    const message = `the agents of ${title} ask for SYS_MODULE, which Talos grants to no pod`;
-    return [{ ...FAILS, message, hint: 'Set `securityContext.capabilities` without it, or use `cni: cilium`.' }];
-  }
+function podFindings({ title, needsNoNetwork }: Recipe, objects: readonly Manifest[]): readonly Finding[] {
   const stuck = needsNoNetwork === true ? objects.find(needsPodNetwork) : undefined;
   if (stuck === undefined) return [];
   const message = `${title} comes before the CNI, but ${objectText(referenceOf(stuck))} needs the pod network`;

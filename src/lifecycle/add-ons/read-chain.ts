@@ -130,6 +130,7 @@ async function startForecast(
   const exempt = platform === undefined ? podSecurityExemptions(documentsOf(configValues(config) ?? [])) : undefined;
   forecast.privilegedNamespaces = exempt && new Set(exempt);
   forecast.hasTalosDns = configs.some(({ coreDns }) => coreDns);
+  forecast.mayHaveKubeProxy = platform !== undefined || cluster.network.kubeProxy;
   if (platform === undefined) forecast.secrets = cluster.keep === undefined ? new Set() : undefined;
   const manifests = configs.flatMap(({ cni, manifests: own }) => [...own, ...(cni.kind === 'custom' ? cni.urls : [])]);
   for (const manifest of new Set(manifests)) forecast.addTalosManifest(manifest);
