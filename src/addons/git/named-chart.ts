@@ -32,11 +32,14 @@ export function findNamedChart(wanted: GitReference, repository: RepositoryChart
   const chart = { ...found, source: { ...found.source, values: merge(found.source.values, wanted.values ?? {}) } };
   // CRDs hardly depend on values, and the GitOps tool applies them again.
   if (onlyCrds && (chart.version !== undefined || chart.isFolder) && !chart.version?.includes('${')) return chart;
-  const lacking = [...(wanted.values === undefined ? chart.unknown : []), ...openVariables(chart)];
+  const variables = openVariables(chart);
+  const lacking = [...(wanted.values === undefined ? chart.unknown : []), ...variables];
   if (lacking.length > 0)
     fail(
       `${chart.place} needs ${lacking.join(', ')}, which Ichor cannot get from Git`,
-      'Give the item `values` that stand in until the first sync; `values: {}` installs it without a missing source of values. If a Secret has them, list its file under `bootstrap.secrets`.',
+      variables.length > 0
+        ? "Check the name in the Kustomization's `postBuild`, and in the release or its patches. If a Secret sets it, list that file under `bootstrap.secrets`. The item's own `values` can override a value."
+        : 'Give the item `values` that stand in until the first sync; `values: {}` installs it without a missing source of values. If a Secret has them, list its file under `bootstrap.secrets`.',
     );
   return chart;
 }

@@ -37,7 +37,8 @@ export async function checkCheckout(
   const name = `the checkout ${folderText(checkout)}`;
   if (state.kind === 'unknown') {
     const message = `Ichor cannot tell whether ${name} is up to date: ${state.why}`;
-    const hint = 'The new cluster gets the versions in that folder. Make sure that they are the current ones.';
+    const hint =
+      'The new cluster gets the versions in that folder. Run `git pull` there, or make sure in another way that they are current.';
     return { finding: { ...byRule('checkout-not-compared'), message, hint } };
   }
   const commit = `commit ${shortCommit(state.commit)}, which the cluster has synced`;

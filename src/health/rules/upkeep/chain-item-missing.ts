@@ -6,8 +6,9 @@ export const chainItemMissing: Rule = {
   component: 'upkeep',
   reads: ['objects'],
   title: 'The bootstrap chain lists a release that is not in Git',
-  why: 'The running cluster does not need it, but a rebuild stops at it.',
-  remedy: 'Remove the item from the file that lists it, or correct its name there.',
+  why: 'Nothing fails now, but a rebuild stops at this item.',
+  remedy:
+    'If you removed the release on purpose, remove the item from the file that lists it. Otherwise restore the release, or correct the name.',
   settings: [],
   severity: 'warning',
   find: onCluster(({ missingChainItems = [] }) => ({
