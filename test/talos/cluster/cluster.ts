@@ -1,5 +1,5 @@
 /**
- * A real Talos cluster on this computer: starts and ends it, and does to its nodes what a person does to machines. docs/development.md says
+ * A real Talos cluster on this computer: starts and ends it, and does to its nodes what a person does to machines. docs/talos-lab.md says
  * what it is made of. It keeps no state in memory, so several processes can use one cluster.
  */
 import { execFileSync, spawn, type ChildProcess, type StdioOptions } from 'node:child_process';
