@@ -1,4 +1,4 @@
-// `npm run test:talos [-- [--talos VERSION] [--simulator | --attach] [--shuffle SEED] [NAME …]]`: the scenarios of test/talos/scenarios/ on a real Talos cluster.
+// `npm run test:talos [-- [--talos VERSION] [--simulator | --attach] [--shuffle SEED] [--list] [NAME …]]`: the scenarios of test/talos/scenarios/ on a real Talos cluster.
 import { spawnSync } from 'node:child_process';
 import { parseArgs } from 'node:util';
 import { ensurePackages, root } from './install.js';
@@ -8,9 +8,12 @@ const options = {
   simulator: { type: 'boolean' },
   attach: { type: 'boolean' },
   shuffle: { type: 'string' },
+  list: { type: 'boolean' },
 };
 const { values, positionals } = parseArgs({ options, allowPositionals: true });
 ensurePackages();
+const env = { ...process.env, ICHOR_SCENARIOS: JSON.stringify({ ...values, names: positionals }) };
+if (values.list) process.exit(listScenarios());
 // After a failure the next scenario needs a new cluster, for which CI has no time.
 const bail = positionals.includes('ci') ? ['--bail=1'] : [];
 const order = values.shuffle === undefined ? [] : ['--sequence.shuffle.tests', `--sequence.seed=${values.shuffle}`];
@@ -18,10 +21,18 @@ const summary = process.env.ICHOR_FAILURES === undefined ? [] : ['--reporter=./t
 const { status } = spawnSync(
   'npx',
   ['--no-install', 'vitest', 'run', '--project=talos', '--reporter=verbose', ...summary, ...bail, ...order],
-  {
-    cwd: root,
-    stdio: 'inherit',
-    env: { ...process.env, ICHOR_SCENARIOS: JSON.stringify({ ...values, names: positionals }) },
-  },
+  { cwd: root, stdio: 'inherit', env },
 );
 process.exit(status ?? 130);
+
+/** Prints the name and title of each chosen scenario, and starts none. Returns the exit code. */
+function listScenarios() {
+  const listed = spawnSync('npx', ['--no-install', 'vitest', 'list', '--project=talos'], {
+    cwd: root,
+    stdio: ['ignore', 'pipe', 'inherit'],
+    encoding: 'utf8',
+    env,
+  });
+  process.stdout.write(listed.stdout.replaceAll(/^.*\.test\.ts > /gm, ''));
+  return listed.status ?? 130;
+}

@@ -100,7 +100,7 @@ const FAULTS: Readonly<Record<string, Fault>> = {
 export const doctorLayer: Scenario = {
   name: 'doctor-layer',
   makesFaults: true,
-  title: 'the doctor names ten faults between Talos and the workloads at the first asking',
+  title: 'the doctor names ten faults first, such as a dead webhook, a bad Corefile, packet loss and a taken VIP',
   on: { controlPlanes: 3, workers: 0 },
   isRealOnly: true,
   async run(lab) {

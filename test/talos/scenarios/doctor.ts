@@ -16,7 +16,7 @@ export type Undo = () => unknown;
 export const doctorNetwork: Scenario = {
   name: 'doctor-network',
   makesFaults: true,
-  title: 'the doctor names faults of network, registry and pods',
+  title: 'the doctor names faults of DNS, gateway, registry, image, firewall and MTU, a cordon and a dead node',
   on: { controlPlanes: 1, workers: 1 },
   isRealOnly: true,
   async run(lab) {
@@ -69,7 +69,7 @@ export const doctorNetwork: Scenario = {
 export const doctorSettings: Scenario = {
   name: 'doctor-settings',
   makesFaults: true,
-  title: 'the doctor names bad settings of kubelet, control plane and etcd',
+  title: 'the doctor names bad arguments of kubelet, API server and etcd, a full etcd, and a pod that is rejected',
   on: { controlPlanes: 1, workers: 1 },
   isRealOnly: true,
   async run(lab) {
