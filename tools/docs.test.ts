@@ -1,4 +1,4 @@
-/** The manual holds together: its links lead somewhere, and the README lists every guide. */
+/** The manual holds together: its links lead somewhere, the README lists every guide, and one page leads to all limits. */
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -44,6 +44,13 @@ test('the README links to every guide', () => {
   const readme = proseOf('README.md');
 
   expect(DOCS.filter((page) => page.startsWith('docs/guide/') && !readme.includes(`(${page}`))).toEqual([]);
+});
+
+test('the page of limits links to every section of limits', () => {
+  const limits = proseOf('docs/limits.md');
+  const pages = DOCS.filter((page) => /^## Limits$/m.test(proseOf(page)));
+
+  expect(pages.filter((page) => !limits.includes(`(${page.replace('docs/', '')}#limits)`))).toEqual([]);
 });
 
 test('hidden commands wait with `settle` or `wait_for`, which have a deadline', () => {
