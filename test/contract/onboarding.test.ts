@@ -259,6 +259,7 @@ test.each([
   ['init --discover --subnet 10.0.4.0/24', 4, 'without a terminal'],
   ['init --discover --subnet 10.0.4.0/24 --yes', 1, '--yes needs --machines'],
   ['init --discover --subnet 10.0.5.0/24 --yes --machines 2', 5, 'no machine is waiting'],
+  ['init --discover --subnet 10.0.5.0/24 --yes --machines 2', 5, `/${recommendedRelease()}/metal-amd64.iso`],
   [`${INIT} 1`, 4, 'found 2'],
   [`${INIT} 3`, 4, 'found 2'],
   [`${INIT} 2`, 4, 'Or add --used-disks'],

@@ -62,11 +62,16 @@ export function wayInFromPath(cwd: string, path: string): string | undefined {
   return found === undefined ? wayInFrom(cwd, path) : `${path} is ${found.what}. ${found.hint}`;
 }
 
-/** The hint for a folder without the default cluster file. What the folder has comes before `ichor init`. */
-export function missingFileHint(cwd: string): string {
-  const own = USUAL_FOLDERS.flatMap((inner) => filesIn(cwd, inner)).find(
+/** A cluster file in the folder or in a usual subfolder, under any name. */
+export function nearbyClusterFile(cwd: string): string | undefined {
+  return USUAL_FOLDERS.flatMap((inner) => filesIn(cwd, inner)).find(
     (file) => recogniseFile(cwd, file)?.kind === 'cluster',
   );
+}
+
+/** The hint for a folder without the default cluster file. What the folder has comes before `ichor init`. */
+export function missingFileHint(cwd: string): string {
+  const own = nearbyClusterFile(cwd);
   if (own !== undefined) return `${own} is a cluster file. Specify it with --file.`;
   const wayIn = wayInFrom(cwd, '.');
   return wayIn === undefined

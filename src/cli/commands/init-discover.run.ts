@@ -24,6 +24,8 @@ import { print, printJson, say } from '../output.ts';
 import { openEnvironment } from '../world.ts';
 import type { InitFlags } from './init.ts';
 import { gatewayDoubt, numberedFrom, numberingProblem } from '../../app/onboarding/addresses.ts';
+import { plainIsoUrl } from '../../app/onboarding/plain-images.ts';
+import { fullVersion } from '../../spec/template.ts';
 
 export async function initFromMachines(context: IchorContext, flags: InitFlags, file: string): Promise<void> {
   const secrets = join(dirname(file), NEW_SECRETS_FILE);
@@ -90,10 +92,14 @@ function refuseExisting({ cwd }: IchorContext, { file, secrets }: Readonly<Recor
     });
 }
 
-function requireCount(found: number, { machines: expected, subnet }: InitFlags): void {
+function requireCount(found: number, { machines: expected, subnet, talos }: InitFlags): void {
   if (found === 0)
     throw new IchorError('unreachable', `no machine is waiting in maintenance mode in ${subnet}`, {
-      hint: 'Boot the machines from a Talos image; their consoles show their addresses. This computer must reach their TCP port 50000. On a Mac, allow the terminal to use the local network.',
+      hint: [
+        'Boot the machines from the Talos ISO, with Secure Boot off (`ichor image usb` writes a USB drive):',
+        `  ${plainIsoUrl(talos && fullVersion(talos))}`,
+        'Their consoles show their addresses. This computer must reach their TCP port 50000. On a Mac, allow the terminal to use the local network.',
+      ].join('\n'),
     });
   if (expected !== undefined && found !== expected)
     throw new IchorError('refused', `--machines is ${expected}, but the scan of ${subnet} found ${found}`, {

@@ -2,20 +2,17 @@ import { copyFile, rename, stat } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { IchorError, messageOf } from '../../../base/errors.ts';
 import type { IchorContext } from '../../context.ts';
-import { requireCluster } from '../../cluster-file.ts';
 import { openImageFetcher } from '../../image-fetcher.ts';
 import { print, printJson, say } from '../../output.ts';
 import { openEnvironment } from '../../world.ts';
 import type { DownloadFlags } from './route.ts';
-import { selectNodes } from '../../../app/project/cluster-file.ts';
+import { selectImage } from './select.ts';
 
-export async function runDownload(this: IchorContext, flags: DownloadFlags, name: string): Promise<void> {
-  const cluster = await requireCluster(this, flags.file);
-  const [node] = selectNodes(cluster, [name]);
-  if (node === undefined) return;
+export async function runDownload(this: IchorContext, flags: DownloadFlags, name?: string): Promise<void> {
+  const { cluster, node } = await selectImage(this, flags.file, name);
   const file = await openImageFetcher(this, openEnvironment(this, {}), flags.confirm)(cluster, node, flags.asset);
   const copy = flags.to === undefined ? undefined : await copyTo(resolve(this.cwd, flags.to), file);
-  if (flags.output === 'json') return printJson(this, { node: name, ...file, ...(copy !== undefined && { copy }) });
+  if (flags.output === 'json') return printJson(this, { node: name ?? node.name, ...file, ...(copy !== undefined && { copy }) });
   say(this, `${file.wasCached ? 'Already cached' : 'Verified'}: ${file.sizeBytes} bytes, SHA-256 ${file.sha256}`);
   print(this, copy ?? file.path);
 }

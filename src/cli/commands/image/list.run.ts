@@ -1,6 +1,6 @@
 import { bootAdvice, mediaOf } from '../../../catalog/boot.ts';
 import type { ImagePlan } from '../../../images/plan-image.ts';
-import type { NodeSpec } from '../../../spec/model.ts';
+import type { Cluster, NodeSpec } from '../../../spec/model.ts';
 import { schematicId } from '../../../talos/schematic/schematic.ts';
 import type { IchorContext } from '../../context.ts';
 import { requireCluster } from '../../cluster-file.ts';
@@ -10,6 +10,7 @@ import { stdoutColours, print, printJson } from '../../output.ts';
 import { renderTable } from '../../terminal/table.ts';
 import type { ImageFlags } from './route.ts';
 import { selectNodes } from '../../../app/project/cluster-file.ts';
+import { selectImages } from './select.ts';
 
 interface NodeImagePlan {
   readonly node: NodeSpec;
@@ -84,7 +85,8 @@ export async function runExplainImage(this: IchorContext, flags: ImageFlags): Pr
 }
 
 export async function runUrls(this: IchorContext, flags: ImageFlags): Promise<void> {
-  const images = await planNodeImages(this, flags);
+  const { cluster, nodes } = await selectImages(this, flags.file, flags.node);
+  const images = planImages(cluster, nodes);
   if (flags.output === 'json') {
     printJson(this, {
       nodes: images.map(({ node, image: { schematicId: id, talos, platform, arch, secureboot, urls } }) => ({
@@ -140,7 +142,11 @@ function adviceFor({ name, talos, boot, image }: NodeSpec): readonly string[] {
 
 async function planNodeImages(context: IchorContext, flags: ImageFlags): Promise<readonly NodeImagePlan[]> {
   const cluster = await requireCluster(context, flags.file);
-  return selectNodes(cluster, flags.node).map((node) => {
+  return planImages(cluster, selectNodes(cluster, flags.node));
+}
+
+function planImages(cluster: Cluster, nodes: readonly NodeSpec[]): readonly NodeImagePlan[] {
+  return nodes.map((node) => {
     const image = imageOf(cluster, node);
     // Use the boot media's URLs: `boot.media` may pin another image, and only boot media carry META.
     const { urls, explain, findings } = firstBootImageOf(cluster, node);

@@ -25,6 +25,9 @@ const shared = {
   aliases: { f: 'file', n: 'node', o: 'output' },
 } as const;
 
+const WITHOUT_FILE =
+  'Without a cluster file, it takes plain Talos for amd64, in the version that `ichor init` writes. In place of a node, you can then name arm64, amd64-secureboot or arm64-secureboot.';
+
 const list = buildCommand<ImageFlags, [string?], IchorContext>({
   loader: withNodeOrFileArgument(async () => (await import('./list.run.ts')).runList),
   parameters: { ...shared, positional: nodeOrFileArgument },
@@ -42,9 +45,7 @@ const explain = buildCommand<ImageFlags, [string?], IchorContext>({
 const urls = buildCommand<ImageFlags, [string?], IchorContext>({
   loader: withNodeOrFileArgument(async () => (await import('./list.run.ts')).runUrls),
   parameters: { ...shared, positional: nodeOrFileArgument },
-  docs: {
-    brief: 'Print the URLs of each node’s installer, ISO, PXE files and disk image',
-  },
+  docs: docsOf('Print the URLs of each node’s installer, ISO, PXE files and disk image', WITHOUT_FILE),
 });
 
 const schematic = buildCommand<ImageFlags, [string?], IchorContext>({
@@ -109,10 +110,10 @@ export interface DownloadFlags extends FileFlags, OutputFlags, PublishFlags {
 
 const nodePositional = {
   kind: 'tuple',
-  parameters: [{ brief: 'A node of the cluster file', parse: String, placeholder: 'NODE' }],
+  parameters: [{ brief: 'A node of the cluster file', parse: String, placeholder: 'NODE', optional: true }],
 } as const;
 
-const download = buildCommand<DownloadFlags, [string], IchorContext>({
+const download = buildCommand<DownloadFlags, [string?], IchorContext>({
   loader: async () => (await import('./download.run.ts')).runDownload,
   parameters: {
     flags: {
@@ -134,6 +135,7 @@ const download = buildCommand<DownloadFlags, [string], IchorContext>({
   docs: docsOf(
     'Download and verify a node’s image, and print its path',
     'It submits the schematic if the factory does not know it, and resumes an interrupted download. The cache is $XDG_CACHE_HOME/ichor/images.',
+    WITHOUT_FILE,
   ),
 });
 
@@ -143,7 +145,7 @@ export interface UsbFlags extends FileFlags, OutputFlags {
   readonly confirm?: readonly string[];
 }
 
-const usb = buildCommand<UsbFlags, [string], IchorContext>({
+const usb = buildCommand<UsbFlags, [string?], IchorContext>({
   loader: async () => (await import('./usb.run.ts')).runUsb,
   parameters: {
     flags: {
@@ -178,6 +180,7 @@ const usb = buildCommand<UsbFlags, [string], IchorContext>({
   docs: docsOf(
     'Erase a USB drive, and write a node’s ISO to it',
     'It refuses a disk that is mounted, holds this system or is not removable. It asks for the device’s name, and verifies what it wrote.',
+    WITHOUT_FILE,
   ),
 });
 

@@ -15,22 +15,19 @@ import {
 import { writeMedia } from '../../../images/media/write.ts';
 import { wallClock } from '../../../base/system.ts';
 import type { IchorContext } from '../../context.ts';
-import { requireCluster } from '../../cluster-file.ts';
 import { openImageFetcher } from '../../image-fetcher.ts';
 import { print, printJson, say } from '../../output.ts';
 import type { UsbFlags } from './route.ts';
 import { shellWord } from '../../../base/shell-word.ts';
 import { factoryHost } from '../../../images/node-image.ts';
-import { selectNodes } from '../../../app/project/cluster-file.ts';
+import { selectImage } from './select.ts';
 
 const execute = promisify(execFile);
 
 const run: RunProgram = async (command, args) => (await execute(command, [...args], { maxBuffer: 2 ** 24 })).stdout;
 
-export async function runUsb(this: IchorContext, flags: UsbFlags, name: string): Promise<void> {
-  const cluster = await requireCluster(this, flags.file);
-  const [node] = selectNodes(cluster, [name]);
-  if (node === undefined) return;
+export async function runUsb(this: IchorContext, flags: UsbFlags, name?: string): Promise<void> {
+  const { cluster, node } = await selectImage(this, flags.file, name);
   const devices = await readBlockDevices(run);
   if (flags.device === undefined) return listDevices(this, flags, devices);
   const device = devices.find(({ path }) => path === flags.device);
@@ -48,7 +45,7 @@ export async function runUsb(this: IchorContext, flags: UsbFlags, name: string):
   const refusals = mediaRefusals(device, { imageBytes: size });
   if (refusals.length > 0)
     throw new IchorError('refused', `refusing to write to ${device.path}: ${refusals.join('; ')}`, {
-      hint: '`ichor image usb NODE` without --device lists the usable disks.',
+      hint: 'Without --device, the command lists the usable disks.',
     });
   say(this, `${describeBlockDevice(device)}\nAll data on this device will be lost.`);
   const given = flags.confirm?.filter((word) => word.replace(/^publish:/, '') !== factoryHost(node)) ?? [];
@@ -57,7 +54,7 @@ export async function runUsb(this: IchorContext, flags: UsbFlags, name: string):
     { run, clock: wallClock },
     { imagePath, device, confirmation, onProgress: progress(this), signal: this.signal },
   );
-  if (flags.output === 'json') return printJson(this, { node: name, image: imagePath, ...written });
+  if (flags.output === 'json') return printJson(this, { node: name ?? node.name, image: imagePath, ...written });
   say(
     this,
     written.wasReadFromDevice

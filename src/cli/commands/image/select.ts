@@ -1,0 +1,59 @@
+/** Selects the nodes whose images a command is about: those of the cluster file or, without one, the plain images. */
+import { existsSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { DEFAULT_PLAIN_IMAGE, PLAIN_IMAGES, plainImageCluster } from '../../../app/onboarding/plain-images.ts';
+import { selectNodes } from '../../../app/project/cluster-file.ts';
+import { defaultFile } from '../../../app/project/default-file.ts';
+import { missingFileHint, nearbyClusterFile } from '../../../app/project/other-files.ts';
+import { IchorError } from '../../../base/errors.ts';
+import type { Cluster, NodeSpec } from '../../../spec/model.ts';
+import { requireCluster } from '../../cluster-file.ts';
+import type { IchorContext } from '../../context.ts';
+import { say } from '../../output.ts';
+
+const PLAIN_NAMES = Object.keys(PLAIN_IMAGES);
+
+/**
+ * Whoever names a file or a node, or has a cluster file under another name, means that cluster. They get an error, since a plain image
+ * would lack their extensions and version.
+ */
+export async function selectImages(
+  context: IchorContext,
+  file: string | undefined,
+  names: readonly string[] = [],
+): Promise<{ readonly cluster: Cluster; readonly nodes: readonly NodeSpec[] }> {
+  const { cwd } = context;
+  if (hasClusterFile(context, file)) {
+    const cluster = await requireCluster(context, file);
+    return { cluster, nodes: selectNodes(cluster, names) };
+  }
+  const isUnnamed = names.length === 0;
+  if (isUnnamed ? nearbyClusterFile(cwd) !== undefined : names.some((name) => !PLAIN_NAMES.includes(name)))
+    throw new IchorError('not-found', `there is no cluster file ${defaultFile(cwd)}`, {
+      hint: `${missingFileHint(cwd)} For plain Talos, name one of ${PLAIN_NAMES.join(', ')}.`,
+    });
+  const cluster = await plainImageCluster();
+  const chosen = isUnnamed ? [DEFAULT_PLAIN_IMAGE] : names;
+  const others = PLAIN_NAMES.filter((name) => !chosen.includes(name)).join(', ');
+  say(context, `There is no cluster file, so this is plain Talos ${cluster.talos} for ${chosen.join(', ')}.`);
+  if (isUnnamed) say(context, `For another image, add one of ${others}.`);
+  return { cluster, nodes: selectNodes(cluster, chosen) };
+}
+
+/** Like `selectImages`, for a command that takes one image. With a cluster file, the node must be named. */
+export async function selectImage(
+  context: IchorContext,
+  file: string | undefined,
+  name: string | undefined,
+): Promise<{ readonly cluster: Cluster; readonly node: NodeSpec }> {
+  const { cluster, nodes } = await selectImages(context, file, name === undefined ? [] : [name]);
+  const [node] = nodes;
+  if (node !== undefined && (name !== undefined || !hasClusterFile(context, file))) return { cluster, node };
+  throw new IchorError('invalid-input', `no node of ${cluster.file} was named`, {
+    hint: `Add one of ${nodes.map((one) => one.name).join(', ')}.`,
+  });
+}
+
+function hasClusterFile({ cwd }: IchorContext, file: string | undefined): boolean {
+  return file !== undefined || existsSync(resolve(cwd, defaultFile(cwd)));
+}
