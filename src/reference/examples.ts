@@ -143,7 +143,10 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   'image id': [['ichor image id schematic.yaml', 'Compute the id of a schematic']],
   'image submit': [['ichor image submit', 'Submit the schematics of all nodes']],
   'image diff': [['ichor image diff', 'List the nodes whose image differs from the cluster file']],
-  'image download': [['ichor image download cp-1 --to talos.iso', 'Download the ISO of cp-1'], ['ichor image download arm64 --to talos.iso', 'Before there is a cluster file: download the plain ISO for arm64']],
+  'image download': [
+    ['ichor image download cp-1 --to talos.iso', 'Download the ISO of cp-1'],
+    ['ichor image download arm64 --to talos.iso', 'Before there is a cluster file: download the plain ISO for arm64'],
+  ],
   'image usb': [
     ['ichor image usb', 'Before there is a cluster file: list the removable disks'],
     ['ichor image usb cp-1 --device /dev/sdb', 'Write the ISO of cp-1 to a USB drive'],

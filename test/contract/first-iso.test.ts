@@ -21,15 +21,18 @@ test.each([
   expect(existsSync(join(folder, iso))).toBe(true);
 });
 
-test.each(['urls', 'download', 'usb'])('`image %s` gives no plain image to someone who means a cluster', async (verb) => {
-  const { ichor, folder } = await site();
+test.each(['urls', 'download', 'usb'])(
+  '`image %s` gives no plain image to someone who means a cluster',
+  async (verb) => {
+    const { ichor, folder } = await site();
 
-  expect(await ichor(`image ${verb} cp-1`, 1)).toMatch(/no cluster file cluster.yaml[^]*amd64-secureboot/);
-  expect(await ichor(`image ${verb} --file cluster.yaml`, 1)).toContain('no cluster file cluster.yaml');
-  writeFileSync(join(folder, 'home.yaml'), homeCluster({ controlPlanes: 3 }));
-  expect(await ichor(`image ${verb}`, 1)).toContain('home.yaml is a cluster file');
-  expect(await ichor(`image ${verb} arm64 --file home.yaml`, 1)).toContain('has no node arm64');
-});
+    expect(await ichor(`image ${verb} cp-1`, 1)).toMatch(/no cluster file cluster.yaml[^]*amd64-secureboot/);
+    expect(await ichor(`image ${verb} --file cluster.yaml`, 1)).toContain('no cluster file cluster.yaml');
+    writeFileSync(join(folder, 'home.yaml'), homeCluster({ controlPlanes: 3 }));
+    expect(await ichor(`image ${verb}`, 1)).toContain('home.yaml is a cluster file');
+    expect(await ichor(`image ${verb} arm64 --file home.yaml`, 1)).toContain('has no node arm64');
+  },
+);
 
 test('with a cluster file, a node must be named', async () => {
   const { ichor, folder } = await site();

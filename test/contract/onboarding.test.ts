@@ -34,7 +34,8 @@ test('two commands make a cluster, and two more add a node', async () => {
   expect(file()).toMatchObject({
     endpoint: 'https://10.0.4.10:6443',
     network: { gateway: '10.0.4.254', cni: 'flannel' },
-    nodes: { 'worker-1': { address: '10.0.4.51', install: { disk: { serial: 'S51' } }, hardware: ['intel'] } },
+    nodes: { 'worker-1': { address: '10.0.4.51', install: { disk: { serial: 'S51' } }, class: 'common' } },
+    classes: { common: { 'hardware+': ['intel'] } },
   });
   expect(statSync(join(folder, KEY)).mode & 0o777).toBe(0o600);
   expect(read('secrets.sops.yaml')).toContain('ENC[');
@@ -60,8 +61,11 @@ test.each([
     ...Array.from({ length: count }, (_, index) => machine(51 + index, { media: { talos: booted } })),
   );
 
-  await ichor(`${INIT} ${count}`);
+  const said = await ichor(`${INIT} ${count}`);
 
+  expect(said.includes(`booted Talos ${booted}, which has a serious defect. The file has ${talos}`)).toBe(
+    booted !== talos,
+  );
   await ichor('check --live --strict');
   expect([file().talos, file().network['vip']]).toEqual([talos, undefined]);
   expect(Object.keys(file().nodes).filter((name) => name.startsWith('cp'))).toHaveLength(planes);
@@ -75,6 +79,40 @@ function withDevices(number: number, talos: string, ids: readonly string[]): Mac
   });
   return machine(number, { devices, media: { talos } });
 }
+
+test.each([1, 3])(
+  'the file of %i machines has what they share once, and lists at its top take effect',
+  async (count) => {
+    const media = { talos: 'v1.14.7', extensions: ['iscsi-tools'] };
+    const machines = [['10ec:8125:0200'], [], []].map((ids, index) => ({
+      ...withDevices(51 + index, media.talos, ids),
+      media,
+    }));
+    const { ichor, read, folder } = await site(...machines.slice(0, count));
+    await ichor(`${INIT} ${count}`);
+    const text = read('cluster.yaml');
+
+    writeFileSync(join(folder, 'cluster.yaml'), `${text}image: { extensions: [nfs-utils] }\nhardware: [zfs]\n`);
+
+    expect(text.match(/iscsi-tools|intel|platform/g)).toEqual(['platform', 'intel', 'iscsi-tools']);
+    const { nodes } = JSON.parse(await ichor('image list --output json'));
+    const all = ['intel-ucode', 'iscsi-tools', 'nfs-utils', 'zfs'];
+    expect(nodes.map(({ extensions }: { extensions: string[] }) => extensions.toSorted())).toEqual(
+      [[...all, 'realtek-firmware'].toSorted(), all, all].slice(0, count),
+    );
+  },
+);
+
+test('init prints the profiles that it has left out, each with a line that enables it and loses nothing', async () => {
+  const gpu = '1002:1638';
+  const devices = [[gpu], [gpu], [gpu, '10ec:8125:0200']];
+  const { ichor } = await site(...devices.map((ids, index) => withDevices(51 + index, 'v1.14.7', ids)));
+
+  const said = await ichor(`${INIT} 3`);
+
+  expect(said).toMatch(/amd-gpu: .*\(cp-1.*cp-2\)\n +hardware\+: \[amd-gpu\]\n/);
+  expect(said).toMatch(/amd-gpu: .*\(cp-3\)\n +hardware\+: \[realtek-nic, amd-gpu\]\n/);
+});
 
 const PATTERNS = MACHINE_PROFILES.flatMap(({ detect }) => detect?.pci ?? []);
 const VERSIONS = RELEASES.filter(({ minor }) => isAtLeastMinor(minor, '1.11')).map(({ minor }) =>
@@ -92,7 +130,9 @@ test.each(VERSIONS)(
     const said = await ichor(`${INIT} ${ids.length + 1} --vip 10.0.4.10 --print`);
 
     expect(said).not.toContain('warning');
-    const chosen = [...said.matchAll(/hardware: \[(.*)\]/g)].flatMap(([, names = '']) => names.split(', '));
+    const chosen = [...said.slice(said.indexOf('ichor: 1')).matchAll(/hardware\+: \[(.*)\]/g)].flatMap(
+      ([, names = '']) => names.split(', '),
+    );
     expect(chosen).toEqual(expect.arrayContaining(['intel', 'realtek-nic']));
     const probes = MACHINE_PROFILES.filter(({ name }) => chosen.includes(name)).flatMap((one) =>
       probesOfHardware(one, talos),
@@ -141,7 +181,7 @@ test.each<[string[], string[], string[], string[]]>([
   await ichor('add w-1');
 
   expect(file().nodes).toMatchObject({
-    'cp-1': { hardware: ['intel', ...profiles], image: { extensions: ['iscsi-tools'] } },
+    'cp-1': { 'hardware+': ['intel', ...profiles], image: { 'extensions+': ['iscsi-tools'] } },
     'w-1': { 'hardware+': ['intel', ...profiles], image: { 'extensions+': ['iscsi-tools'] } },
   });
   expect(new Set(read('cluster.yaml').match(/\S+(?=: needs)/g))).toEqual(new Set(comments));
@@ -166,7 +206,7 @@ test.each([
 
   for (const text of [before, added]) expect(text.match(/(?<=# {3}).*/g)?.join('|') ?? '').toMatch(comment);
   expect(read('cluster.yaml').startsWith(before)).toBe(true);
-  expect(file().nodes).toMatchObject({ 'cp-1': { hardware: ['intel'] }, 'w-1': { 'hardware+': ['intel'] } });
+  expect(file().nodes).toMatchObject({ 'cp-1': { 'hardware+': ['intel'] }, 'w-1': { 'hardware+': ['intel'] } });
   await ichor('check --live --strict');
 });
 

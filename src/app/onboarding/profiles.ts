@@ -18,13 +18,17 @@ export function harmlessProfiles(machine: Survey, talos: string): readonly strin
 }
 
 /** Describes each profile that fits the machine and is not chosen, with the kernel arguments that it would set. */
-export function optionalProfiles(machine: Survey, chosen: readonly string[], talos: string): readonly string[] {
+export function optionalProfiles(
+  machine: Survey,
+  chosen: readonly string[],
+  talos: string,
+): readonly { readonly name: string; readonly text: string }[] {
   return foundProfiles(machine)
     .filter(({ name }) => !chosen.includes(name))
     .map(({ name, title, kernelArgs, since }) => {
       const sets = kernelArgs === undefined ? '' : `; sets ${kernelArgs.join(' ')}`;
       const needs = since === undefined || isAtLeastMinor(talos, since) ? '' : `; needs Talos ${since}`;
-      return `${name}: ${title}${sets}${needs}`;
+      return { name, text: `${name}: ${title}${sets}${needs}` };
     });
 }
 

@@ -7,11 +7,11 @@ import { fieldLines, nodeBlock } from '../../spec/edit-nodes.ts';
 import { isInside, parseCidr } from '../../spec/ip.ts';
 import { SCHEMA_LINE } from '../../spec/schema-url.ts';
 import { LOAD_BALANCER_LINE, podNetworkLines } from '../../spec/template.ts';
-import { isEmpty } from '../../talos/config-values.ts';
 import { bootExtensions, bootSchematic } from './boot-image.ts';
 import type { ClusterProposal, NodeProposal } from './proposal.ts';
 import { versionLines } from '../../spec/renovate.ts';
 import { optionalProfiles } from './profiles.ts';
+import { ownFields, sharedFields, withValues } from './shared-fields.ts';
 
 export const NEW_SECRETS_FILE = 'secrets.sops.yaml';
 
@@ -24,6 +24,7 @@ export function proposalText(proposal: ClusterProposal): string {
       ? ' # the first control plane; set `network.vip` and use it here, so that the API stays reachable if that node fails'
       : '';
   const isDefectFixed = !stallsWithIsolation(talos) || nodes.some(({ machine }) => machine.platform !== 'container');
+  const shared = classFields(proposal);
   return [
     SCHEMA_LINE,
     ...linesOf({ ichor: 1, name }),
@@ -37,10 +38,17 @@ export function proposalText(proposal: ClusterProposal): string {
     '',
     // With fewer than two workers, allow scheduling on control planes, so that drained pods can be rescheduled.
     ...(workers.length < 2 ? ['scheduling: true # control planes run workloads too', LOAD_BALANCER_LINE, ''] : []),
+    ...(shared === undefined
+      ? []
+      : [
+          'classes: # what the machines share; a list with `+` adds to the one at the top of the file',
+          ...nodeBlock({ name: SHARED_CLASS, fields: shared }).map((line) => `  ${line}`),
+          '',
+        ]),
     'nodes:',
     ...[...planes, ...workers]
       .flatMap((node) =>
-        nodeBlock({ name: node.name, fields: nodeFields(node, proposal), comments: nodeComments(node, talos) }),
+        nodeBlock({ name: node.name, fields: entryFields(node, proposal), comments: nodeComments(node, talos) }),
       )
       .map((line) => `  ${line}`),
     ...(isDefectFixed
@@ -50,11 +58,34 @@ export function proposalText(proposal: ClusterProposal): string {
   ].join('\n');
 }
 
+const SHARED_CLASS = 'common';
+
+/**
+ * What the machines share, if there are several. It is a class, not the top of the file: a machine that is added later may have another
+ * processor, and a top-level `image` or `hardware` stays free for the user.
+ */
+function classFields(proposal: ClusterProposal): Fields | undefined {
+  const machines = proposal.nodes.filter(({ machine }) => machine.platform !== 'container');
+  if (machines.length < 2) return undefined;
+  const { platform, 'hardware+': hardware, image } = sharedFields(machines.map((node) => nodeFields(node, proposal)));
+  return (hardware ?? image) === undefined ? undefined : withValues({ platform, 'hardware+': hardware, image });
+}
+
+/** The node's entry in a new file: its fields, without those of its class. */
+export function entryFields(node: NodeProposal, proposal: ClusterProposal): Fields {
+  const [fields, shared] = [nodeFields(node, proposal), classFields(proposal)];
+  if (shared === undefined || node.machine.platform === 'container') return fields;
+  return { role: node.role, class: SHARED_CLASS, ...ownFields(fields, shared) };
+}
+
 export function nodeComments({ machine, hardware }: NodeProposal, talos: string): readonly string[] {
   const section = (title: string, lines: readonly string[]): readonly string[] =>
     lines.length === 0 ? [] : [title, ...lines.map((line) => `  ${line}`)];
   return [
-    ...section('Also found. To use one, add its name to `hardware`:', optionalProfiles(machine, hardware, talos)),
+    ...section(
+      'Also found. To use one, add its name to `hardware+`:',
+      optionalProfiles(machine, hardware, talos).map(({ text }) => text),
+    ),
     ...section(
       'Extensions that were not copied from the boot image:',
       bootExtensions(machine, hardware, talos).omitted,
@@ -68,6 +99,7 @@ interface NodeDefaults {
   readonly talos: string;
 }
 
+/** Lists are marked with `+`, so that they extend those of the file or a class, and do not replace them. */
 export function nodeFields(
   { machine, role, address, disk, hardware }: NodeProposal,
   { subnet, talos }: NodeDefaults,
@@ -82,7 +114,7 @@ export function nodeFields(
     ...(platform !== 'container' && {
       mac: machine.link.mac,
       install: disk && { disk: disk.selector },
-      hardware,
+      'hardware+': hardware,
       image: imageFields(machine, hardware, talos),
     }),
   });
@@ -99,15 +131,11 @@ function imageFields(machine: Survey, hardware: readonly string[], talos: string
     arch: arch === 'arm64' ? arch : undefined,
     secureboot: isSecureBoot || undefined,
     overlay: schematic?.overlay,
-    extensions: bootExtensions(machine, hardware, talos).kept,
-    kernelArgs: schematic?.customization?.extraKernelArgs?.filter(
+    'extensions+': bootExtensions(machine, hardware, talos).kept,
+    'kernelArgs+': schematic?.customization?.extraKernelArgs?.filter(
       (one) => !BOOT_ONLY_ARGUMENTS.test(one) && shownArgument(one) === one,
     ),
   });
-}
-
-function withValues(fields: Fields): Fields {
-  return Object.fromEntries(Object.entries(fields).filter(([, value]) => !isEmpty(value)));
 }
 
 function linesOf(fields: Fields, indent = ''): readonly string[] {

@@ -4,7 +4,7 @@ import { noDiskMessage, proposedDisk, usedDisksFor } from '../../app/onboarding/
 import { nodeComments, nodeFields } from '../../app/onboarding/proposal-file.ts';
 import { lacksDisk, proposeNode, type NodeProposal } from '../../app/onboarding/proposal.ts';
 import { IchorError } from '../../base/errors.ts';
-import { isRecord, optional, type Fields } from '../../base/record.ts';
+import { optional, type Fields } from '../../base/record.ts';
 import { knownAddresses, nearRanges } from '../../observe/discovery/subnet-scan.ts';
 import type { Survey } from '../../observe/discovery/survey.ts';
 import { compareIdentity } from '../../observe/facts/identity.ts';
@@ -61,7 +61,7 @@ export async function nodeFromMachine(
   if (keepsAddress(node)) say(context, DHCP_NOTE);
   else if (node.address !== proposed.address) say(context, `${node.address} must lie outside your DHCP pool.`);
   const { role, ...found } = nodeFields(node, { subnet: network.subnet, talos });
-  const fields = { ...(flags.class === undefined && { role }), ...markListsForAppend(found) };
+  const fields = { ...(flags.class === undefined && { role }), ...found };
   // The MAC only chooses among containers: it is no identity of theirs.
   const { mac: _, ...withoutMac } = given;
   const typed = machine.platform === 'container' ? withoutMac : given;
@@ -106,16 +106,6 @@ function announceDisk(context: IchorContext, node: NodeProposal): void {
   throw new IchorError('refused', noDiskMessage([node.machine]), {
     hint: `Nothing was written. Specify the disk with --disk; \`ichor discover\` shows the selectors.${flagHint}`,
   });
-}
-
-/** Marks lists with `+`, so that they extend the lists inherited from the file or class. */
-function markListsForAppend(fields: Fields): Fields {
-  return Object.fromEntries(
-    Object.entries(fields).map(([key, value]) => [
-      Array.isArray(value) ? `${key}+` : key,
-      key === 'image' && isRecord(value) ? markListsForAppend(value) : value,
-    ]),
-  );
 }
 
 async function newMachines(context: IchorContext, cluster: Cluster, flags: AddFlags): Promise<readonly Survey[]> {

@@ -16,6 +16,7 @@ import { readOptionalFile } from '../../secrets/private-file.ts';
 import { findCreationRule } from '../../secrets/sops/creation-rules.ts';
 import { canAsk } from '../cluster/approval.ts';
 import type { IchorContext } from '../context.ts';
+import { fileNotes } from '../onboarding/file-notes.ts';
 import { reviewCluster, type Interview } from '../onboarding/interview.ts';
 import { DHCP_NOTE, keepsAddress, renderProposals, renderSurveys, timeWarnings } from '../onboarding/machines.ts';
 import { fileExists, refuseWrongValues, writeNewFile } from '../onboarding/new-file.ts';
@@ -51,6 +52,7 @@ export async function initFromMachines(context: IchorContext, flags: InitFlags, 
   });
   say(context, `${renderProposals(proposal.nodes)}\n`);
   for (const line of timeWarnings(proposal.nodes, proposal.timeservers)) say(context, line);
+  for (const line of fileNotes(proposal)) say(context, line);
   const content = proposalText(proposal);
   if (flags.print) return flags.output === 'json' ? printJson(context, { content }) : print(context, content);
 

@@ -84,7 +84,7 @@ async function changeDisk({ prompts }: NodeReview, node: NodeProposal): Promise<
 }
 
 async function changeHardware({ prompts, talos }: NodeReview, node: NodeProposal): Promise<NodeProposal> {
-  const found = optionalProfiles(node.machine, [], talos);
+  const found = optionalProfiles(node.machine, [], talos).map(({ text }) => text);
   const question = [`Hardware profiles. Found on this machine:${found.length === 0 ? ' none' : ''}`, ...found].join(
     '\n   ',
   );

@@ -12,7 +12,8 @@ export async function runDownload(this: IchorContext, flags: DownloadFlags, name
   const { cluster, node } = await selectImage(this, flags.file, name);
   const file = await openImageFetcher(this, openEnvironment(this, {}), flags.confirm)(cluster, node, flags.asset);
   const copy = flags.to === undefined ? undefined : await copyTo(resolve(this.cwd, flags.to), file);
-  if (flags.output === 'json') return printJson(this, { node: name ?? node.name, ...file, ...(copy !== undefined && { copy }) });
+  if (flags.output === 'json')
+    return printJson(this, { node: name ?? node.name, ...file, ...(copy !== undefined && { copy }) });
   say(this, `${file.wasCached ? 'Already cached' : 'Verified'}: ${file.sizeBytes} bytes, SHA-256 ${file.sha256}`);
   print(this, copy ?? file.path);
 }

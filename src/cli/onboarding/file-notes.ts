@@ -1,0 +1,39 @@
+/** Says where a new cluster file differs from the machines that were found. */
+import { optionalProfiles } from '../../app/onboarding/profiles.ts';
+import { entryFields } from '../../app/onboarding/proposal-file.ts';
+import type { ClusterProposal } from '../../app/onboarding/proposal.ts';
+import { groupBy, nodeNames } from '../../base/node-names.ts';
+import { hasSeriousDefect } from '../../catalog/versions.ts';
+import { fieldLines } from '../../spec/edit-nodes.ts';
+
+export function fileNotes(proposal: ClusterProposal): readonly string[] {
+  return [...versionNotes(proposal), ...leftOutNotes(proposal)];
+}
+
+function versionNotes({ nodes, talos }: ClusterProposal): readonly string[] {
+  const others = nodes.filter(({ machine }) => machine.platform !== 'container' && machine.talos !== talos);
+  return [...groupBy(others, ({ machine }) => machine.talos)].map(([booted, alike]) => {
+    const why = hasSeriousDefect(booted) ? ', which has a serious defect' : '';
+    return `${nodeNames(alike.map(({ name }) => name))} booted Talos ${booted}${why}. The file has ${talos}, and \`ichor apply\` installs that.`;
+  });
+}
+
+/** The line repeats the node's own profiles, so it is right whether or not the node has that key. */
+function leftOutNotes(proposal: ClusterProposal): readonly string[] {
+  const leftOut = proposal.nodes.flatMap((node) => {
+    const own = [entryFields(node, proposal)['hardware+'] ?? []].flat();
+    return optionalProfiles(node.machine, node.hardware, proposal.talos).map(({ name, text }) => ({
+      node: node.name,
+      text,
+      line: fieldLines({ 'hardware+': [...own, name] }).join(''),
+    }));
+  });
+  if (leftOut.length === 0) return [];
+  return [
+    'Also found, and left out of the file. To use one, set its line on the node:',
+    ...[...groupBy(leftOut, ({ text, line }) => `${text} ${line}`).values()].flatMap((alike) => [
+      `  ${alike[0].text} (${nodeNames(alike.map(({ node }) => node))})`,
+      `    ${alike[0].line}`,
+    ]),
+  ];
+}
