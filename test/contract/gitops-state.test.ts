@@ -121,7 +121,7 @@ test('each failed object is named with its cause and has its own alert, and a su
   const calm = await ichor('status');
   expect(calm).not.toContain('not in sync');
   expect(calm).toMatch(
-    /^Flux +https:\/\/git\.example\/ops +main@1a2b3c4\nSync is suspended for Kustomization default\/parked\.$/m,
+    /^Flux: main@1a2b3c4 from https:\/\/git\.example\/ops\nSync is suspended for Kustomization default\/parked\.$/m,
   );
 
   const watch = await fleet.watch('--alert-after 0');

@@ -357,10 +357,10 @@ test('a single node gets an encrypted STATE by the advised way, and keeps its cl
   await ichor('backup');
   await ichor('reset cp-1 --no-graceful --yes --confirm erase:cp-1');
   declare({ ...fieldsOf(file()['volumes']), more: data });
-  const blank = await ichor('status', 3);
+  const blank = await ichor('status --verbose', 3);
   const restored = await ichor(`restore ${/ichor restore (\/[^`\s]+)/.exec(blank)?.[1]} --yes`);
 
   expect(blank).toContain('cp-1 /dev/sda (planned)');
   expect(restored).toContain('u-data is found again, u-more starts empty');
-  expect(await ichor('status')).not.toContain('(planned)');
+  expect(await ichor('status --verbose')).not.toContain('(planned)');
 });

@@ -53,7 +53,7 @@ describe('volumes of one node, one after another', () => {
   }
 
   async function status(): Promise<string> {
-    return (await start('status').ended).stdout.replaceAll(/ +/g, ' ');
+    return (await start('status', '--verbose').ended).stdout.replaceAll(/ +/g, ' ');
   }
 
   // @proves F0-1 F3-19

@@ -14,15 +14,13 @@ import { readBootTimelines } from '../../app/netboot/boot-timelines.ts';
 import { renderBoots } from '../terminal/boots.ts';
 import { writeObservationFile } from '../observation-file.ts';
 import { renderDisks } from '../terminal/disks.ts';
-import { renderStatus } from '../terminal/status.ts';
-import { renderUnreadyWorkloads } from '../terminal/unready-workloads.ts';
+import { renderStatusScreen } from '../terminal/status-screen.ts';
 import { openEnvironment } from '../world.ts';
 import type { StatusFlags } from './status.ts';
 import { toPublished } from '../../observe/inventory/published.ts';
 import { selectNodes } from '../../app/project/cluster-file.ts';
 import { isHealthy } from '../../health/health.ts';
-import { renderAddons } from '../terminal/addon-table.ts';
-import { renderGitOps } from '../terminal/gitops-table.ts';
+import { findFullVolumes } from '../../app/nodes/full-volumes.ts';
 
 export async function runStatus(this: IchorContext, flags: StatusFlags): Promise<void> {
   const cluster = await requireCluster(this, flags.file);
@@ -60,7 +58,8 @@ export async function runStatus(this: IchorContext, flags: StatusFlags): Promise
   }
 }
 
-const DOCTOR_HINT = '`ichor doctor` also examines pods, Services, webhooks, logs and the network.';
+/** A node that takes longer to list its mounts must not hold the screen back. */
+const MOUNTS_TIMEOUT_MS = 2_000;
 
 interface StatusSources {
   readonly cluster: Cluster;
@@ -104,20 +103,18 @@ async function show(
     if (flags.watch) printJsonLine(context, shown);
     else printJson(context, shown);
   } else {
+    const { signal } = context;
+    const fullVolumes = await findFullVolumes(seen.nodes, async (node) =>
+      (await lifecycle.sessions.talos(node, signal))?.mounts({ signal, timeoutMs: MOUNTS_TIMEOUT_MS }),
+    );
     if (flags.watch) clearScreen(context);
     const colours = stdoutColours(context);
-    const screen = { colours, columns: columnsOf(context.process.stdout), hasEvidence: flags.evidence };
+    const isVerbose = flags.verbose || flags.evidence;
+    const screen = { colours, columns: columnsOf(context.process.stdout), hasEvidence: flags.evidence, isVerbose };
     // Redact before the layout, which may wrap a line within a secret.
-    const health = context.redactor.redactJson({ conditions, causes });
-    printProse(context, renderStatus({ cluster, observation, ...health, selected, ...screen }));
-    if (isHealthy({ conditions, causes })) printProse(context, colours.dim(DOCTOR_HINT));
-    const workloads = renderUnreadyWorkloads(context.redactor.redactJson(unreadyWorkloads), flags.evidence);
-    if (workloads !== undefined) printProse(context, `\n${workloads}`);
-    const addons = renderAddons(observation);
-    if (addons !== undefined) printProse(context, `\n${addons}`);
-    const gitOps = renderGitOps(observation, conditions);
-    if (gitOps !== undefined) printProse(context, `\n${gitOps}`);
-    const disks = renderDisks(nodes, { observation: seen, plan }, colours);
+    const health = context.redactor.redactJson({ conditions, causes, unreadyWorkloads });
+    printProse(context, renderStatusScreen({ cluster, observation, ...health, selected, fullVolumes, ...screen }));
+    const disks = isVerbose ? renderDisks(nodes, { observation: seen, plan }, colours) : undefined;
     if (disks !== undefined) printProse(context, `\n${disks}`);
     const unfinished = renderBoots(unfinishedBoots(ofNodes, seen), wallClock.now());
     if (unfinished !== undefined) printProse(context, `\n${unfinished}`);

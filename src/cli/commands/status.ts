@@ -19,6 +19,7 @@ export interface StatusFlags extends FileFlags, NodeFlags, OutputFlags, WorldFla
   readonly details?: boolean;
   readonly watch: boolean;
   readonly interval: number;
+  readonly verbose: boolean;
   readonly evidence: boolean;
   readonly out?: string;
 }
@@ -44,9 +45,14 @@ export const statusCommand = buildCommand<StatusFlags, string[], IchorContext>({
         default: '5',
         placeholder: 'SECONDS',
       },
+      verbose: {
+        kind: 'boolean',
+        brief: 'Also list all volumes, disks, add-ons and unready workloads',
+        default: false,
+      },
       evidence: {
         kind: 'boolean',
-        brief: 'Show every check with its evidence, even those that passed',
+        brief: 'As --verbose, and show every check with its evidence',
         default: false,
       },
       out: {

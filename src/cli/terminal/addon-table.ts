@@ -8,3 +8,11 @@ export function renderAddons(observation: Observation): string | undefined {
   const rows = addonRows(observation).map(({ name, version, owner, state }) => [name, version, owner, state]);
   return rows.length === 0 ? undefined : renderTable(['ADD-ON', 'VERSION', 'OWNER', 'STATE'], rows);
 }
+
+/** Names the add-ons that need attention, and counts the others: `Add-ons: cni (not ready), 2 ready`. */
+export function renderAddonLine(observation: Observation): string | undefined {
+  const rows = addonRows(observation);
+  const named = rows.flatMap(({ name, state }) => (state === 'ready' ? [] : `${name} (${state})`));
+  const counted = named.length < rows.length ? [`${rows.length - named.length} ready`] : [];
+  return rows.length === 0 ? undefined : `Add-ons: ${[...named, ...counted].join(', ')}`;
+}

@@ -1,15 +1,14 @@
 /** Formats `ichor status`: a headline, a node table and one line per problem. */
 import { healthOf, nodeRows, type HealthViewInput, type Tone } from '../../app/views/health.ts';
-import { decimalAndBinarySize } from '../../base/byte-size.ts';
-import type { NodeObservation, ObservedVolume } from '../../observe/facts/observation.ts';
+import type { NodeObservation } from '../../observe/facts/observation.ts';
 import type { Colours } from '../output.ts';
 import { renderCauseLines, renderCondition, renderConditions } from './conditions.ts';
 import { textWidth } from './safe-text.ts';
 import { renderTable } from './table.ts';
+import { renderVolumes, type VolumeView } from './volume-table.ts';
 import { wrapText } from './wrap.ts';
 
-export interface StatusView extends HealthViewInput {
-  readonly colours: Colours;
+export interface StatusView extends HealthViewInput, VolumeView {
   /** The nodes to list in the tables. Default: all. */
   readonly selected?: ReadonlySet<string>;
   /** Undefined if the output is not a terminal. */
@@ -23,14 +22,9 @@ const HEADER = ['NODE', 'ROLE', 'STATE', 'TALOS', 'KUBERNETES', 'ETCD', 'ADDRESS
 const MIN_COLUMNS = 6;
 
 export function renderStatus(view: StatusView): string {
-  const { observation, colours, selected, columns } = view;
+  const { observation, selected, columns } = view;
   const nodes = observation.nodes.filter(({ node }) => selected?.has(node) !== false);
-  const parts = [
-    renderHeadline(view),
-    renderNodes(view, nodes),
-    renderVolumes(nodes, colours) ?? [],
-    renderCauses(view),
-  ];
+  const parts = [renderHeadline(view), renderNodes(view, nodes), renderVolumes(nodes, view) ?? [], renderCauses(view)];
   return wrapText(parts.flat().join('\n\n'), columns);
 }
 
@@ -95,27 +89,4 @@ export function renderEvidence(evidence: readonly string[], nodeCount: number): 
     if (named.length === 0) return text;
     return `${named.length > 1 && named.length === nodeCount ? 'all nodes' : named.join(', ')}: ${text}`;
   });
-}
-
-/** Lists user-defined volumes, plus EPHEMERAL on nodes that have any. Undefined if there are none. */
-function renderVolumes(nodes: readonly NodeObservation[], colours: Colours): string | undefined {
-  const rows = nodes.flatMap((node) => {
-    const volumes = node.facts.volumes.kind === 'read' ? node.facts.volumes.value : [];
-    const own = volumes.filter(({ id }) => /^[ursex]-/.test(id));
-    const ephemeral = own.length === 0 ? [] : volumes.filter(({ id }) => id === 'EPHEMERAL');
-    return [...ephemeral, ...own].map((volume) => [
-      node.node,
-      volume.id,
-      volume.phase === 'ready' ? colours.green(volume.phase) : colours.red(phaseText(volume)),
-      volume.sizeBytes === undefined ? '-' : decimalAndBinarySize(BigInt(volume.sizeBytes)),
-      volume.location ?? '-',
-      volume.mountedAt ?? volume.error ?? '-',
-    ]);
-  });
-  return rows.length === 0 ? undefined : renderTable(['NODE', 'VOLUME', 'PHASE', 'SIZE', 'DEVICE', 'MOUNTED AT'], rows);
-}
-
-/** `undeclared` means that the partition exists but is not in the running config. It may still be in the cluster file. */
-function phaseText({ phase }: ObservedVolume): string {
-  return phase === 'undeclared' ? 'not in config' : phase;
 }

@@ -25,7 +25,7 @@ export const fluxBringUp: Scenario = {
     await installFlux(lab);
 
     await expectServed(lab, 'hello');
-    expect.soft((await lab.ichor('status')).text).toMatch(/^gitops +2\.8\.8 +Ichor/m);
+    expect.soft((await lab.ichor('status --verbose')).text).toMatch(/^gitops +2\.8\.8 +Ichor/m);
   },
 };
 

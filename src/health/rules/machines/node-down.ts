@@ -4,15 +4,11 @@ import { controlPlaneEvidence, onAnyNode } from '../../search.ts';
 import { asUnreachable } from '../unreachable.ts';
 import { conditional, inspect, type Remedy } from '../../remedy.ts';
 
-const CHECKS = [
-  'Check power, cable and firewall rules for TCP port 50000, and remove a USB boot drive. Then read the console: ',
-  inspect('ichor runbook NODE'),
-  ' has the steps.',
-];
+const CHECKS = ['Check power, cable and console: ', inspect('ichor runbook NODE'), '.'];
 
 const USUAL: Remedy = [
   ...CHECKS,
-  " To replace a dead machine, write the new one's identity into the file and run ",
+  " To replace a dead machine, put the new one's identity in the file and run ",
   conditional('ichor apply'),
   '.',
 ];
@@ -31,7 +27,7 @@ export const nodeDown: Rule = {
   reads: ['observation'],
   restates: ['talos-api'],
   title: 'The node does not answer',
-  why: 'Nothing answers at its address: the machine is off, has no link, hangs before Talos starts, has booted its install medium again, or has another address.',
+  why: 'Nothing answers at its address: the machine is off, has no link, hangs before Talos starts, has booted its USB drive or ISO again, has another address, or a firewall blocks TCP port 50000.',
   settings: [],
   remedy: USUAL,
   find: onAnyNode((node, evidence) => {

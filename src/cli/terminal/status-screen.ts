@@ -1,0 +1,31 @@
+/** The whole screen of `ichor status`: the cluster's health, and below it what runs there. */
+import type { UnreadyWorkload } from '../../health/evidence.ts';
+import { isHealthy } from '../../health/health.ts';
+import { renderAddonLine, renderAddons } from './addon-table.ts';
+import { renderGitOps } from './gitops-table.ts';
+import { renderStatus, type StatusView } from './status.ts';
+import { renderUnreadyWorkloads, renderWorkloadLine } from './unready-workloads.ts';
+import { wrapText } from './wrap.ts';
+
+export interface StatusScreen extends StatusView {
+  readonly unreadyWorkloads: readonly UnreadyWorkload[];
+}
+
+const DOCTOR_HINT = '`ichor doctor` also examines pods, Services, webhooks, logs and the network.';
+
+/** What needs no attention takes a line at most, so that the verdict stays in sight. `isVerbose` gives tables instead. */
+export function renderStatusScreen(screen: StatusScreen): string {
+  const { observation, conditions, unreadyWorkloads, colours, isVerbose = false } = screen;
+  const countsWorkloads = !isVerbose && observation.nodes.some(({ reached }) => reached.kind === 'unreachable');
+  const lines = [
+    countsWorkloads ? renderWorkloadLine(unreadyWorkloads) : undefined,
+    isVerbose ? undefined : renderAddonLine(observation),
+    renderGitOps(observation, conditions),
+    isHealthy(screen) ? colours.dim(DOCTOR_HINT) : undefined,
+  ].flatMap((line) => (line === undefined ? [] : wrapText(line, screen.columns)));
+  const tables = [
+    countsWorkloads ? undefined : renderUnreadyWorkloads(unreadyWorkloads, isVerbose),
+    isVerbose ? renderAddons(observation) : undefined,
+  ].flatMap((table) => table ?? []);
+  return [[renderStatus(screen), ...lines].join('\n'), ...tables].join('\n\n');
+}

@@ -1,0 +1,41 @@
+/** The volumes in `ichor status`. */
+import type { FullVolume } from '../../app/nodes/full-volumes.ts';
+import { decimalAndBinarySize, decimalSize } from '../../base/byte-size.ts';
+import { valueOf, type NodeObservation, type ObservedVolume } from '../../observe/facts/observation.ts';
+import type { Colours } from '../output.ts';
+import { renderTable } from './table.ts';
+
+export interface VolumeView {
+  readonly colours: Colours;
+  /** If true, also lists the volumes that need nothing. */
+  readonly isVerbose?: boolean;
+  readonly fullVolumes?: readonly FullVolume[];
+}
+
+/** Lists the volumes that are not ready or nearly full. Undefined if there are none. */
+export function renderVolumes(nodes: readonly NodeObservation[], view: VolumeView): string | undefined {
+  const { colours, isVerbose = false, fullVolumes = [] } = view;
+  const rows = nodes.flatMap(({ node, facts }) => {
+    const volumes = valueOf(facts.volumes) ?? [];
+    const own = volumes.filter(({ id }) => /^[ursex]-/.test(id));
+    return [...volumes.filter(({ id }) => id === 'EPHEMERAL'), ...own].flatMap((volume) => {
+      const { id, phase, sizeBytes, location = '-', mountedAt, error } = volume;
+      const full = fullVolumes.find((one) => one.node === node && one.volume === id);
+      // Without volumes of the user's own, the checks say all about EPHEMERAL but its fill.
+      if (full === undefined && (own.length === 0 || (phase === 'ready' && !isVerbose))) return [];
+      const size = sizeBytes === undefined ? '-' : sizeText(sizeBytes, isVerbose);
+      return [[node, id, stateText(volume, full, colours), size, location, mountedAt ?? error ?? '-']];
+    });
+  });
+  return rows.length === 0 ? undefined : renderTable(['NODE', 'VOLUME', 'STATE', 'SIZE', 'DEVICE', 'MOUNTED AT'], rows);
+}
+
+function sizeText(bytes: number, isVerbose: boolean): string {
+  return isVerbose ? decimalAndBinarySize(BigInt(bytes)) : decimalSize(bytes);
+}
+
+/** `undeclared` means that the partition exists but is not in the running config. It may still be in the cluster file. */
+function stateText({ phase }: ObservedVolume, full: FullVolume | undefined, colours: Colours): string {
+  if (phase !== 'ready') return colours.red(phase === 'undeclared' ? 'not in config' : phase);
+  return full === undefined ? colours.green(phase) : colours.yellow(`${full.percent}% full`);
+}
