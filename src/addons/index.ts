@@ -2,6 +2,7 @@
 import type { Cluster } from '../spec/model.ts';
 import { recipesOf } from './recipes.ts';
 
+export { isChainAddon } from './chain/recipes.ts';
 export type { CniInGit } from './git/held-cni.ts';
 export type { AddonInstaller } from './installer.ts';
 export { podImages } from './pod-images.ts';

@@ -2,7 +2,7 @@
  * Computes a disk's layout to the byte: system partitions, EPHEMERAL, then volumes in Talos' creation order (non-growing first, then by
  * smaller maximum, then by name).
  */
-import { decimalAndBinarySize } from '../../base/byte-size.ts';
+import { binarySize, decimalAndBinarySize } from '../../base/byte-size.ts';
 import {
   EPHEMERAL_MIN_BYTES,
   GPT_HEAD_BYTES,
@@ -182,14 +182,13 @@ function findingsOf(
       hint: shrinkHint(budget),
     });
   }
-  for (const { name, minSizeBytes, maxSizeBytes } of request.volumes) {
-    const smallest = minSizeBytes ?? VOLUME_DEFAULT_MIN_BYTES;
-    if (maxSizeBytes !== undefined && smallest > maxSizeBytes) continue;
-    if (smallest >= XFS_MIN_BYTES) continue;
+  // A small minimum does no harm where the disk has room. A volume below its minimum is not created at all.
+  for (const [index, { label, kind, sizeBytes }] of budget.partitions.entries()) {
+    if (kind !== 'volume' || sizeBytes >= XFS_MIN_BYTES || sizeBytes < (wants[index]?.minBytes ?? 0n)) continue;
     findings.push({
       ...byRule('volume-below-xfs'),
-      message: `${name} may become as small as ${decimalAndBinarySize(smallest)}; below ${decimalAndBinarySize(XFS_MIN_BYTES)} XFS is created with an unsupported option`,
-      hint: 'Set a minSize for the volume.',
+      message: `${label} gets only ${binarySize(Number(sizeBytes))}; below ${binarySize(Number(XFS_MIN_BYTES))} XFS is created with an unsupported option`,
+      hint: 'Give the volume more room.',
     });
   }
   const inverted = [

@@ -342,3 +342,13 @@ test.each([
 
   expect(summarizeContents([...windows, ...others])).toEqual([`Windows and all its files on /dev/${name}`, ...others]);
 });
+
+test.each([
+  [undefined, []],
+  [10n * GIB, []],
+  [GIB / 5n, ['volume-below-xfs']],
+])('a volume without a minimum and with the maximum %s gets the findings %j', (maxSizeBytes, rules) => {
+  const { findings } = planDiskBudget({ diskSizeBytes: 100n * GIB, volumes: [{ name: 'data', maxSizeBytes }] });
+
+  expect(findings.map(({ rule }) => rule)).toEqual(rules);
+});

@@ -49,17 +49,24 @@ export interface DrainPreviewOptions {
   readonly isForGood?: boolean;
   /** The name with which the node returns, if that is another. */
   readonly renamedTo?: string | undefined;
+  /** The workloads of Ichor's own add-ons, as `namespace/name`. A single replica and scratch data are their design, and get no remark. */
+  readonly addonWorkloads?: ReadonlySet<string>;
 }
 
 export function previewDrain(
   node: string,
   load: ClusterLoad,
-  { without = new Set(), isForGood = false, renamedTo }: DrainPreviewOptions = {},
+  { without = new Set(), isForGood = false, renamedTo, addonWorkloads = new Set() }: DrainPreviewOptions = {},
 ): readonly DrainRemark[] {
   const leaving = load.pods.filter((pod) => pod.node === node && needsEviction(pod));
   const unplaceable = unschedulableElsewhere(node, leaving, load);
   const stranded = strandedByRename(node, renamedTo, load);
   const returning = (pods: readonly PlacedPod[]) => pods.filter((pod) => !stranded.includes(pod));
+  const isOfAddon = ({ namespace, controller }: PlacedPod): boolean =>
+    addonWorkloads.has(`${namespace}/${controller?.name}`);
+  const isSingleByDesign = (pod: PlacedPod): boolean =>
+    isOfAddon(pod) &&
+    !load.pods.some((other) => other !== pod && other.controller?.uid === pod.controller?.uid && stopsWithNode(other));
   const budgets = load.budgets.filter((budget) => !without.has(budgetName(budget)));
   return [
     ...overlappingBudgetRemarks(leaving, budgets),
@@ -69,9 +76,13 @@ export function previewDrain(
     ...strandedRemarks(node, stranded),
     ...placementRemarks(returning(leaving), returning(unplaceable), load, isForGood),
     ...(isForGood ? [] : barrierRemarks(node, unplaceable, load)),
-    ...replicaRemarks(node, returning(leaving), load.pods),
+    ...replicaRemarks(
+      node,
+      returning(leaving).filter((pod) => !isSingleByDesign(pod)),
+      load.pods,
+    ),
     ...unmanagedRemarks(node, load.pods),
-    ...dataRemarks(leaving),
+    ...dataRemarks(leaving.filter((pod) => !isOfAddon(pod))),
     ...hostPathRemarks(leaving),
   ];
 }

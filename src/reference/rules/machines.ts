@@ -339,7 +339,7 @@ export const MACHINE_RULES = {
     'Check `proxmox.url`, the token and the certificate.',
     'in-plan',
   ],
-  'volume-below-xfs': ['notice', 'A volume can become smaller than XFS supports.', 'Set `minSize`.'],
+  'volume-below-xfs': ['notice', 'A volume will be smaller than XFS supports.', 'Give it more room.'],
   'volume-disk-slot': [
     'error or warning',
     'A volume names a Proxmox data disk whose slot does not match its position in `proxmox.disks`.',

@@ -33,6 +33,7 @@ import { uncordon } from '../precautions/uncordon.ts';
 import type { StepTools } from '../step/step-context.ts';
 import { sends, traitsOf } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
+import { readAddonWorkloads } from './addon-workloads.ts';
 import { wipedDataWithoutApi } from './data-without-api.ts';
 import { lostDataFindings } from './lost-claims.ts';
 
@@ -74,11 +75,12 @@ export async function withDrainFindings(
   const without = new Set(confirmedBudgets(tools.confirmed).map(podName));
   const isDeleted = (name: string | undefined): boolean => deleting.some(({ node }) => node === name);
   const uncordoned = afterUncordons(plan, observation, load);
+  const addonWorkloads = await readAddonWorkloads(session.objects, observation, signal);
   const findings = nodes.flatMap((name) => {
     const node = registeredNode(name, observation);
     if (node === undefined) return [];
     const renamedTo = node.name !== name && changesHostname(name, plan, observation) ? name : undefined;
-    const previewOptions = { without, isForGood: isDeleted(name), renamedTo };
+    const previewOptions = { without, isForGood: isDeleted(name), renamedTo, addonWorkloads };
     return nodeDrainFindings(name, node, { ...uncordoned, previewOptions });
   });
   const takesDown = nodes.length > 0 || wiping.some((step) => traitsOf(step).takesVolumeDown);
