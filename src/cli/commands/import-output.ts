@@ -6,6 +6,8 @@ import { readClone } from '../../app/import/chain/clone.ts';
 import type { ImportTools } from '../../app/import/from-configs.ts';
 import { checkedFile, CLUSTER_FILE, type ImportReport } from '../../app/import/report.ts';
 import { IchorError } from '../../base/errors.ts';
+import { groupBy } from '../../base/node-names.ts';
+import { counted } from '../../base/plural.ts';
 import { readTextFile } from '../../base/text-file.ts';
 import { createFactoryClient } from '../../images/factory/client.ts';
 import { replacePrivateFile } from '../../secrets/private-file.ts';
@@ -20,7 +22,7 @@ import { openEnvironment } from '../world.ts';
 import type { ImportFlags } from './import.ts';
 import { unredacted } from '../unredacted-output.ts';
 import { mkdir } from 'node:fs/promises';
-import { renovateNotes } from '../../spec/import/renovate-comments.ts';
+import { isMovedComment, MOVED_COMMENTS_TEXT, renovateNotes } from '../../spec/import/renovate-comments.ts';
 import type { ConfigFile } from '../../spec/import/machine-configs.ts';
 import { refuseExisting } from './import-target.ts';
 
@@ -147,17 +149,21 @@ function summary(report: ImportReport, file: string | undefined): string {
   const { notes, differences, findings, chainFindings = [], notCompared } = report;
   const lines = [file === undefined ? 'Imported.' : `Wrote ${file}.`];
   for (const kind of ['lost', 'changed', 'secret', 'check'] as const) {
-    const some = notes.filter((note) => note.kind === kind);
+    const some = notes.filter((note) => note.kind === kind && !isMovedComment(note));
     if (some.length > 0) lines.push('', `${TITLES[kind]}:`, ...noteLines(some));
   }
   if (notCompared !== undefined) lines.push('', `Not compared with the old configs: ${notCompared}`);
-  for (const isSame of [false, true]) {
-    const some = differences.filter(({ isSameMeaning }) => isSameMeaning === isSame);
-    const title = isSame ? 'Differs in the machine configs, but is equivalent:' : 'Differs in the machine configs:';
-    if (some.length > 0) lines.push('', title, ...groupDifferenceLines(some));
-  }
+  const changed = differences.filter(({ isSameMeaning }) => !isSameMeaning);
+  if (changed.length > 0) lines.push('', 'Differs in the machine configs:', ...groupDifferenceLines(changed));
+  const equivalent = new Set(differences.flatMap(({ isSameMeaning, reason }) => (isSameMeaning ? reason : []))).size;
+  if (equivalent > 0)
+    lines.push(
+      '',
+      `${changed.length > 0 ? 'Otherwise the' : 'The'} machine configs mean the same as before. \`--output json\` lists ${counted(equivalent, 'difference')} of form.`,
+    );
   if (differences.length === 0 && notCompared === undefined)
     lines.push('', 'The machine configs are the same as before.');
+  if (notes.some(isMovedComment)) lines.push('', MOVED_COMMENTS_TEXT);
   if (chainFindings.length > 0)
     lines.push(
       '',
@@ -194,21 +200,11 @@ function noteLines(notes: readonly ImportNote[]): readonly string[] {
 
 /** One line for differences that are the same on several nodes. */
 function groupDifferenceLines(differences: readonly ConfigDifference[]): readonly string[] {
-  const groups = new Map<
-    string,
-    { readonly first: ConfigDifference; readonly nodes: Set<string>; readonly paths: Set<string> }
-  >();
-  for (const difference of differences) {
-    const value = difference.isSameMeaning ? '' : `${difference.was} ${difference.is}`;
-    const key = difference.isSameMeaning ? difference.reason : `${difference.document} ${difference.path} ${value}`;
-    const group = groups.get(key) ?? { first: difference, nodes: new Set<string>(), paths: new Set<string>() };
-    group.nodes.add(difference.node);
-    group.paths.add(`${difference.document} ${difference.path}`.trim());
-    groups.set(key, group);
-  }
-  return [...groups.values()].map(({ first, nodes, paths }) => {
-    const values = first.isSameMeaning ? '' : ` (${valuesText(first)})`;
-    return `  ${abbreviateList([...paths], 3)}${values}: ${first.reason} [${abbreviateList([...nodes], 4)}]`;
+  const groups = groupBy(differences, ({ document, path, was, is }) => `${document} ${path} ${was} ${is}`);
+  return [...groups.values()].map((alike) => {
+    const [first] = alike;
+    const nodes = abbreviateList([...new Set(alike.map(({ node }) => node))], 4);
+    return `  ${`${first.document} ${first.path}`.trim()} (${valuesText(first)}): ${first.reason} [${nodes}]`;
   });
 }
 

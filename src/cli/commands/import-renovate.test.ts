@@ -77,4 +77,8 @@ test.each([
   expect(
     report.notes.filter(({ what }) => what.includes('Renovate')).map(({ kind, place }) => `${kind} ${place}`),
   ).toEqual(notes);
+
+  const { stderr } = await folder.run(['import', 'topf.yaml' in files ? 'topf' : 'talhelper', '--offline']);
+  expect(stderr.match(/^.*Renovate.*$/gm)).toHaveLength(notes.some((note) => note.startsWith('lost')) ? 2 : 1);
+  expect(stderr).not.toMatch(/makes that explicit/);
 });

@@ -44,6 +44,16 @@ function withLiveSource({ text }: RenovateComment): string {
     .replace(/ registryUrl=\S+/, '');
 }
 
+const SUBJECT = 'a Renovate comment';
+
+/** Stands for all comments that still work, in a report for a person. */
+export const MOVED_COMMENTS_TEXT =
+  "Renovate's comments moved with their versions. Add the new file to your regex manager, or run `ichor export renovate`.";
+
+export function isMovedComment({ what, kind }: ImportNote): boolean {
+  return what === SUBJECT && kind !== 'lost';
+}
+
 /** `written` is the text of all new files. A patch file that the cluster file refers to keeps its comments. */
 export function renovateNotes(written: string, sources: readonly ConfigFile[]): readonly ImportNote[] {
   const present = renovateCommentsIn(written);
@@ -54,7 +64,7 @@ export function renovateNotes(written: string, sources: readonly ConfigFile[]): 
       renovateCommentsIn(text).map((comment) => ({
         ...outcomeOf(comment, present),
         place: `${file}:${comment.line + 1}`,
-        what: 'a Renovate comment',
+        what: SUBJECT,
       })),
     );
 }

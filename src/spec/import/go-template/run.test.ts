@@ -75,3 +75,7 @@ it('limits the time of all function calls together', () => {
   expect(() => run(loop(100))).toThrow(/a.tpl.*more than 10 seconds/);
   expect(run(loop(2)).text).toBe('aa');
 });
+
+it('does not quote a long action in its error', () => {
+  expect(() => run(`{{ ${'('.repeat(20_000)} }}`)).toThrow(/^a\.tpl: \{\{ … \}\}: [^(]{1,80}$/);
+});

@@ -15,6 +15,8 @@ import {
 } from './parse.ts';
 import { Budget } from './budget.ts';
 
+const MAX_QUOTED_CHARACTERS = 300;
+
 export interface TemplateRunOptions {
   readonly data: unknown;
   /** The file or key that contains the template. `hint` is the advice to print if Ichor cannot run the template. */
@@ -43,13 +45,15 @@ export function runTemplate(template: string, use: TemplateRunOptions): RunTempl
       throw new IchorError('invalid-input', `${use.place}: ${reason.message}`, { hint: use.hint });
     const { action, message, isUnsupported } = reason;
     const at = template.includes('\n') ? `${use.place}:${action.line}` : use.place;
+    // A long action is left out, not cut: half of a secret would not be redacted.
+    const quoted = `{{ ${action.text.length > MAX_QUOTED_CHARACTERS ? '…' : action.text} }}`;
     throw isUnsupported
       ? new IchorError(
           'invalid-input',
-          `${at} contains the Go template {{ ${action.text} }}, which Ichor does not evaluate: ${message}`,
+          `${at} contains the Go template ${quoted}, which Ichor does not evaluate: ${message}`,
           { hint: use.hint },
         )
-      : new IchorError('invalid-input', `${at}: {{ ${action.text} }}: ${message}`, {
+      : new IchorError('invalid-input', `${at}: ${quoted}: ${message}`, {
           hint: 'Correct the template or its data, then import again.',
         });
   }
