@@ -85,7 +85,7 @@ it('knows a node without an identity by its address, and shows the link of a dis
 
     const { stdout } = await sandbox.run(['discover', '--world', simulator.world]);
 
-    expect(stdout).toMatch(new RegExp(`10.0.4.123 +maintenance +w-3 .*${link}`));
+    expect(stdout).toMatch(new RegExp(`10.0.4.123 +maintenance +w-3 .*\\n  .*${link}`));
     expect(stdout).toContain('{ serial: "S1" }');
   } finally {
     await simulator.stop();

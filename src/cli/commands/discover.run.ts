@@ -3,9 +3,7 @@ import { resolve } from 'node:path';
 import ipaddr from 'ipaddr.js';
 import { issueCredentials, openBundle, throwawayBundle } from '../../app/credentials/secrets.ts';
 import { defaultFile } from '../../app/project/default-file.ts';
-import { decimalSize } from '../../base/byte-size.ts';
 import { IchorError } from '../../base/errors.ts';
-import { renderIdentity } from '../../images/disks/identity.ts';
 import { discover, type DiscoveredMachine } from '../../observe/discovery/discover.ts';
 import { knownAddresses, searchRanges } from '../../observe/discovery/subnet-scan.ts';
 import { createTcpProbe } from '../../observe/discovery/tcp-probe.ts';
@@ -15,7 +13,7 @@ import { createTalosConnector } from '../../talos-api/sockets.ts';
 import { requireCluster } from '../cluster-file.ts';
 import type { IchorContext } from '../context.ts';
 import { print, printJson, say } from '../output.ts';
-import { renderTable } from '../terminal/table.ts';
+import { renderMachines } from '../terminal/discovered.ts';
 import { openEnvironment } from '../world.ts';
 import type { DiscoverFlags } from './discover.ts';
 
@@ -104,27 +102,4 @@ async function credentialsFor(context: IchorContext, cluster: Cluster | undefine
     known ? await openBundle(context, cluster) : await throwawayBundle(context, 'v1.13'),
     context,
   );
-}
-
-function renderMachines(machines: readonly DiscoveredMachine[]): string {
-  const rows = machines.map((machine) => {
-    if ('why' in machine) return [machine.address, machine.kind, '', '', '', machine.why];
-    const { identity } = machine;
-    const disks = machine.disks
-      .filter((disk) => !disk.cdrom && !disk.readonly)
-      .map(
-        (disk) =>
-          `${disk.devPath} ${decimalSize(disk.sizeBytes)}${disk.selector === undefined ? '' : ` ${renderIdentity(disk.selector)}`}`,
-      );
-    return [
-      machine.address,
-      machine.isShared === true ? `${machine.kind}, VIP` : machine.kind,
-      machine.node ?? 'not in the file',
-      machine.talos ?? '',
-      identity.macs.join(' '),
-      disks.join(', '),
-      machine.hardware.join(' '),
-    ];
-  });
-  return renderTable(['ADDRESS', 'STATE', 'NODE', 'TALOS', 'MAC', 'DISKS', 'HARDWARE'], rows);
 }
