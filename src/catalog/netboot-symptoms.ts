@@ -114,7 +114,7 @@ export const NETBOOT_SYMPTOMS: readonly NetbootSymptom[] = [
   {
     id: 'PXE-6',
     title: 'The boot file is for a different CPU architecture',
-    texts: ['NBP file downloaded successfully', 'Unsupported', "can't be loaded"],
+    texts: ['NBP file downloaded successfully', ': Unsupported', "can't be loaded"],
     causes: [
       {
         why: 'A DHCP server offers the same file for every machine',

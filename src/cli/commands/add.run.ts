@@ -29,7 +29,7 @@ export async function runAdd(this: IchorContext, flags: AddFlags, name?: string)
     return isScanRequested ? listNewMachines(context, cluster, flags) : list(this, flags, waiting);
   if (cluster.nodes.some((node) => node.name === name))
     throw new IchorError('invalid-input', `${cluster.file} already has a node ${name}`, {
-      hint: 'Choose another name.',
+      hint: `To replace the machine of ${name}, put the new one's MAC address and install disk into its entry, and run \`ichor apply\`. For another node, choose another name.`,
     });
   const mac = chooseMac(flags, waiting);
   const node =

@@ -1,5 +1,6 @@
 import { findNetbootSymptoms, NETBOOT_SYMPTOMS } from '../../catalog/netboot-symptoms.ts';
 import { IchorError } from '../../base/errors.ts';
+import { explain as matchingRules } from '../../health/diagnose.ts';
 import { judgeNetboot, type NetbootCheck } from '../../netboot/doctor/judge.ts';
 import { requireCluster } from '../cluster-file.ts';
 import { gatherNetbootEvidence } from '../../app/netboot/netboot-evidence.ts';
@@ -9,7 +10,7 @@ import { chooseInterface } from '../../app/netboot/interface.ts';
 import { listenAddress } from '../listen.ts';
 import { stdoutColours, print, printJson, say, type Colours } from '../output.ts';
 import { symptomHint } from '../terminal/boots.ts';
-import { renderSymptom } from '../terminal/diagnosis.ts';
+import { renderRule, renderSymptom } from '../terminal/diagnosis.ts';
 import { openEnvironment } from '../world.ts';
 import type { DoctorNetbootFlags } from './doctor.ts';
 
@@ -42,6 +43,10 @@ function explain(context: IchorContext, { output }: DoctorNetbootFlags, words: s
   const found = findNetbootSymptoms(words);
   if (output === 'json') return printJson(context, { symptoms: found });
   if (found.length > 0) return print(context, found.map(renderSymptom).join('\n\n'));
+  // The message may be one of Talos, after a boot that has worked.
+  const rules = matchingRules(words);
+  if (rules.length > 0)
+    return print(context, rules.map((rule) => renderRule(rule, stdoutColours(context))).join('\n\n'));
   throw new IchorError('not-found', `no known symptom matches "${words}"`, {
     hint: `Pass a few words exactly as the machine shows them, or one of ${NETBOOT_SYMPTOMS[0]?.id} to ${NETBOOT_SYMPTOMS.at(-1)?.id}.`,
   });

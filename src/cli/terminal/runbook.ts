@@ -73,7 +73,7 @@ function firmwareSection({ boot, image, notes }: NodeSpec): readonly string[] {
   const settings = [
     hasOwnOrder
       ? `Recommended boot order: ${order}. If a note below gives a different order, that is the machine's actual setting.`
-      : `Boot order: ${order}`,
+      : `Boot order: ${order}${order.startsWith('disk, ') ? ' (the disk is skipped while it is empty)' : ''}`,
     `Secure Boot: ${image.secureboot ? 'on' : 'off'}`,
   ];
   return ['## Firmware settings', list([...settings, ...(notes?.firmware ?? []).map(text)])];

@@ -50,8 +50,8 @@ function checkRebootIntoMedia({ name, boot, image, talos }: NodeSpec): readonly 
     {
       key: 'primary',
       ...byRule('boot-through-media'),
-      message: `\`${name}\` boots by ${primary}, and its image lacks ${HALT_ARGUMENT}: while the ${what} is first in the boot order, every reboot uses it, and ${skew}`,
-      hint: `${primary === 'usb' ? `${USB_BEHIND_DISK}. ` : ''}Put the disk before the ${what} in the boot order, remove the ${what} once Talos is installed, or keep that kernel argument.`,
+      message: `\`${name}\` boots by ${primary}, and \`image.kernelArgs\` removes ${HALT_ARGUMENT}: while the ${what} is first in the boot order, every reboot uses it, and ${skew}`,
+      hint: `${primary === 'usb' ? `${USB_BEHIND_DISK}. ` : ''}Put the disk before the ${what} in the boot order, remove the ${what} once Talos is installed, or delete \`-${HALT_ARGUMENT}\` from the file.`,
     },
   ];
 }

@@ -60,7 +60,13 @@ const image = z
     kernelArgs: z
       .array(z.string('expected text').regex(/^[ -~\u00A0-\uFFFF]*$/, 'expected one line of text'), 'expected a list')
       .optional(),
-    schematic: z.string().optional(),
+    schematic: z
+      .string()
+      .refine(
+        (id) => /^[0-9a-f]{64}$/.test(id),
+        'expected the id of a schematic; `ichor image id FILE` computes it from a file',
+      )
+      .optional(),
     overlay: z
       .strictObject({
         name: z.string('expected the name of an overlay such as rpi_generic'),
