@@ -1,5 +1,6 @@
 /** Reads the cluster file for a command: findings go to stderr, and errors among them end the command. */
 import { IchorError } from '../base/errors.ts';
+import { RULES } from '../reference/rules/rules.ts';
 import type { Finding } from '../spec/finding.ts';
 import { hasErrors, type LoadResult } from '../spec/load.ts';
 import type { Cluster } from '../spec/model.ts';
@@ -55,29 +56,36 @@ export async function requireClusterAndWarn(
   reportFindings(context, shown, cluster === undefined || hasErrors(findings));
   if (cluster === undefined || hasErrors(findings)) {
     const advice = cluster === undefined || extraAdvice === '' ? '' : `. ${extraAdvice}`;
-    const message = `${file ?? defaultFile(context.cwd)}: ${countFindings(findings)}${advice}`;
+    const message = `${file ?? defaultFile(context.cwd)}: ${countFindings(shown)}${advice}`;
     say(context, message);
     throw new Exit(1, { code: 'invalid-input', message, findings: errorsIn(findings) });
   }
   return cluster;
 }
 
-/** Collects the file's warnings instead of printing them, so that they do not push the plan off the screen. The plan shows their count. */
+/**
+ * Collects the file's warnings instead of printing them, so that they do not push the plan off the screen. The plan shows their count. A command
+ * that `appliesFile` still prints those that explain why a setting has no effect.
+ */
 export function withDeferredWarnings(
   context: IchorContext,
   flags: { readonly output: string; readonly verbose: boolean },
+  { appliesFile = false } = {},
 ): IchorContext {
-  return flags.verbose || flags.output !== 'text' ? context : { deferredWarnings: [], ...context };
+  const printsAtOnce = ({ rule }: Finding): boolean =>
+    flags.verbose || flags.output !== 'text' || (appliesFile && RULES.get(rule)?.consequence === 'no-effect');
+  return { fileWarnings: { printsAtOnce, found: [] }, ...context };
 }
 
 function reportFindings(context: IchorContext, findings: readonly Finding[], isBroken: boolean): void {
-  const { deferredWarnings } = context;
-  if (deferredWarnings !== undefined && !isBroken) {
-    const keyOf = ({ rule, message }: Finding): string => `${rule} ${message}`;
-    // Deduplicate the warnings, since an operation may check the configs twice.
-    const known = new Set(deferredWarnings.map(keyOf));
-    deferredWarnings.push(...findings.filter((finding) => !known.has(keyOf(finding))));
-  } else if (findings.length > 0) say(context, abridgeFindings(findings, SHOWN_PER_RULE, stderrColours(context)));
+  const { printsAtOnce = () => true, found = [] } = context.fileWarnings ?? {};
+  // An operation may check the configs twice.
+  const keyOf = ({ rule, message, where }: Finding): string => JSON.stringify([rule, message, where]);
+  const known = new Set(found.map(keyOf));
+  const added = findings.filter((finding) => !known.has(keyOf(finding)));
+  found.push(...added);
+  const shown = isBroken ? findings : added.filter(printsAtOnce);
+  if (shown.length > 0) say(context, abridgeFindings(shown, SHOWN_PER_RULE, stderrColours(context)));
 }
 
 /** Accepts the cluster file either as an argument or with --file. */

@@ -13,14 +13,20 @@ export interface OutputStream {
   readonly rows?: number | undefined;
 }
 
+/** The warnings of a valid cluster file. Those that are not printed at once are left to the plan, which prints or counts them. */
+export interface FileWarnings {
+  readonly printsAtOnce: (warning: Finding) => boolean;
+  readonly found: Finding[];
+}
+
 export interface IchorContext extends CommandContext, Host {
   readonly process: StricliProcess & { readonly stdout: OutputStream; readonly stderr: OutputStream };
   /** Overrides the environment (network and clock). If absent, `--world` selects the real or the simulated one. */
   readonly environment?: Environment;
   /** Answers the questions of `init` and `add` in place of the terminal. */
   readonly prompts?: Prompts | undefined;
-  /** If set, collects a valid cluster file's warnings instead of printing them. */
-  readonly deferredWarnings?: Finding[];
+  /** Set by commands that show a plan. */
+  readonly fileWarnings?: FileWarnings;
   /** The command line after `ichor`. */
   readonly words?: readonly string[];
   /** Reads everything from standard input. */

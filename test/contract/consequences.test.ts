@@ -292,8 +292,7 @@ test.each([
 test('the command line prints the warning in full, and does not count it again', async () => {
   const { ichor, edit } = await operatorShell(file(FLUX, NO_DNS));
 
-  expect(await ichor('apply --yes', 4)).toContain('a step would fail: CoreDNS is switched off');
-  for (const command of ['plan', 'apply --dry-run']) {
+  for (const command of ['apply --yes', 'plan', 'apply --dry-run']) {
     const shown = await ichor(command, 4);
 
     expect(shown).toMatch(/CoreDNS is switched off.* hint: Leave CoreDNS on.* This stops the run/);

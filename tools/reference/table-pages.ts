@@ -81,7 +81,14 @@ An **error** stops the command. A **warning** says that the cluster may not work
           'can break a step',
           'A plan with that step prints the warning. If the failure is [certain](../design/04-errors-and-warnings.md#certain-failures), `apply` and `rebuild` stop before their first change with exit code 4, and `watch --apply` holds the commit.',
         ],
-        ['a warning before a step', 'It is a notice in `ichor check`, and a warning in a plan with that step.'],
+        [
+          'printed before a step',
+          'It is a notice in `ichor check`. A plan with that step prints it too, and has it as a warning in JSON.',
+        ],
+        [
+          'printed in every plan',
+          'It explains why a setting has no effect, so `ichor plan` and `ichor apply` print it even if there is nothing to do.',
+        ],
         ['printed in the plan', 'Ichor finds it while it plans, and prints it with that plan.'],
         ['advice', 'The command that checks for it prints it. A plan at most counts it.'],
       ],

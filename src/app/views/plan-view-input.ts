@@ -21,8 +21,10 @@ export interface PlanViewInput {
   readonly isVerbose?: boolean | undefined;
   /** True if `--node` excluded some nodes. */
   readonly isPartial?: boolean;
-  /** The number of warnings in the cluster file. */
+  /** The number of warnings in the cluster file that are not printed with the plan. */
   readonly warnings?: number;
+  /** True if others are. */
+  readonly hasPrintedWarnings?: boolean;
 }
 
 export function namesIn({ cluster }: Pick<PlanViewInput, 'cluster'>, nodes: readonly string[]): string {

@@ -26,7 +26,14 @@ import { createRunView, type RunView } from '../terminal/run-view.ts';
 import { openEnvironment } from '../world.ts';
 import { createYesNoPrompt, askForText, askToRun, askYesOrNo, canAsk } from './approval.ts';
 import { RunDoctor } from './ask-doctor.ts';
-import { createPlanPrinter, planText, printPlanFindings, type ShownPlan } from './show-plan.ts';
+import {
+  countUnprintedWarnings,
+  withoutPrintedRefusal,
+  createPlanPrinter,
+  planText,
+  printPlanFindings,
+  type ShownPlan,
+} from './show-plan.ts';
 
 export { operations } from '../../lifecycle/subjects.ts';
 
@@ -82,15 +89,19 @@ export async function runOperation(
   );
   if (result.exit === 3 || result.exit === 5) await doctor?.reportCauses(context.signal);
   const isIdle = result.plan?.steps.length === 0 && result.outcomes.length === 0 && !isStopped(result.plan);
-  const warnings = isIdle ? context.deferredWarnings?.length : 0;
-  for (const line of renderWarningCount(warnings)) say(context, line);
+  if (isIdle)
+    for (const line of renderWarningCount(countUnprintedWarnings(context, { findings: [] }))) say(context, line);
   if (printResult !== undefined && result.error !== undefined) throw result.error;
   if (flags.output === 'text' && drill !== undefined) print(context, renderDrill(drill));
   if (printResult !== undefined && result.exit === 0) printResult(result);
   else if (flags.output === 'text')
     say(
       context,
-      renderEnding(result, { colours: stderrColours(context), nodes: view.progress().nodes, flags: sameFlags(flags) }),
+      renderEnding(withoutPrintedRefusal(result), {
+        colours: stderrColours(context),
+        nodes: view.progress().nodes,
+        flags: sameFlags(flags),
+      }),
     );
   if (result.exit !== 0) throw new Exit(result.exit);
 }

@@ -9,7 +9,7 @@ import { readPlanFile } from '../plan-file.ts';
 import type { ApplyFlags } from './apply.ts';
 
 export async function runApply(this: IchorContext, flags: ApplyFlags): Promise<void> {
-  const context = withDeferredWarnings(this, flags);
+  const context = withDeferredWarnings(this, flags, { appliesFile: true });
   if (flags.dryRun) return (await import('./plan.run.ts')).runPlan.call(context, { ...flags, offline: false });
   const cluster = await requireClusterAndWarn(context, flags.file);
   const nodes = flags.node && new Set(selectNodes(cluster, flags.node).map(({ name }) => name));

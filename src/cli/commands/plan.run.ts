@@ -22,7 +22,7 @@ import { openEnvironment } from '../world.ts';
 import type { PlanFlags } from './plan.ts';
 
 export async function runPlan(this: IchorContext, flags: PlanFlags): Promise<void> {
-  const context = withDeferredWarnings(this, flags);
+  const context = withDeferredWarnings(this, flags, { appliesFile: true });
   if (flags.offline) return (await import('./plan-offline.run.ts')).runPlanOffline(context, flags);
   if ((flags.observation ?? flags.since ?? flags.until) !== undefined)
     throw new IchorError('invalid-input', '--observation, --since and --until require --offline', {

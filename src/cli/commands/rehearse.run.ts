@@ -45,7 +45,7 @@ import { counted } from '../../base/plural.ts';
 import { unsimulatedStorage, withSimulatedInstallDisks } from './rehearse-disks.ts';
 
 export async function runRehearse(this: IchorContext, flags: RehearseFlags, argument?: string): Promise<void> {
-  const context = withDeferredWarnings(this, flags);
+  const context = withDeferredWarnings(this, flags, { appliesFile: true });
   const written = await requireClusterAndWarn(context, namedFile(flags, argument) ?? defaultFile(context.cwd));
   const cluster = withSimulatedInstallDisks(context, withSimulatedIdentities(context, written));
   const contents = imageContents(cluster);

@@ -1,15 +1,31 @@
 /** How findings are shown. */
 import { expect, test } from 'vitest';
 import { createColors } from 'picocolors';
-import { renderFindings } from './findings.ts';
+import type { Finding } from '../../spec/finding.ts';
+import { countFindings, renderFindings } from './findings.ts';
 
-test.each([
-  ['warning', 'warning: `a` is slow (also on b) [x]\n'],
-  ['error', 'error: `a` is slow [x]\n\nerror: `b` is slow [x]\n'],
-] as const)('the same %s on two nodes is merged, unless it is an error', (severity, text) => {
-  const findings = ['a', 'b'].map((node) => ({ severity, rule: 'x' as never, node, message: `\`${node}\` is slow` }));
+const at = (line: number) => ({ where: { file: 'f', line, column: 1 } });
 
-  expect(renderFindings(findings, createColors(false))).toBe(text);
+test.each<[string, (node: string, line: number) => Partial<Finding>, number]>([
+  ['quote their node', (node) => ({ node, message: `\`${node}\` is slow` }), 1],
+  ['begin with their node', (node) => ({ node, message: `${node}: slow` }), 1],
+  ['name their node in different lines', (node, line) => ({ node, message: `${node}: slow`, ...at(line) }), 1],
+  ['are equal', () => at(1), 1],
+  ['have a hint for each node', (node) => ({ node, message: `${node}: slow`, hint: `Reset ${node}.` }), 2],
+  ['differ in their line', (_, line) => at(line), 1],
+  ['differ in their file', (file) => ({ where: { file, line: 1, column: 1 } }), 2],
+])('two findings that %s', (_, more, count) => {
+  for (const severity of ['error', 'warning', 'notice'] as const) {
+    const findings = ['a', 'b'].map((node, line) => ({
+      severity,
+      rule: 'x' as never,
+      message: 'slow',
+      ...more(node, line),
+    }));
+
+    expect(renderFindings(findings, createColors(false)).match(/\[x\]/g)).toHaveLength(count);
+    expect(countFindings(findings)).toBe(count === 1 ? `1 ${severity}` : `2 ${severity}s`);
+  }
 });
 
 test('a merged warning names each node once', () => {

@@ -1,5 +1,6 @@
 /** Formats findings with their severity, location, message, source excerpt and hint. */
-import { counted } from '../../base/plural.ts';
+import { groupBy, replaceNodeName } from '../../base/node-names.ts';
+import { counted, plural } from '../../base/plural.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { Colours } from '../output.ts';
 import { acceptanceHint } from '../../spec/accept.ts';
@@ -10,40 +11,59 @@ export function renderFindings(findings: readonly Finding[], colours: Colours): 
     .join('\n');
 }
 
-/** Merges warnings or notices that differ only in their node. The merged finding lists the other nodes. */
+/** Groups the findings that share a line: those that differ at most in their node or their position. */
+export function groupFindings(findings: readonly Finding[]): readonly (readonly [Finding, ...Finding[]])[] {
+  // A message that names several nodes comes once for each of them, so its first node stands for all.
+  const patterns = new Map<string, string>();
+  const keyOf = (finding: Finding): string => {
+    const { severity, rule, message, hint, where, accepted, stops } = finding;
+    const node = nodeOf(finding);
+    const pattern = patterns.get(message) ?? (node === undefined ? message : replaceNodeName(message, node, '\0'));
+    patterns.set(message, pattern);
+    const place = node === undefined ? [where?.file] : [];
+    return JSON.stringify([severity, rule, pattern, hint, accepted, stops !== undefined, place]);
+  };
+  return [...groupBy(findings, keyOf).values()];
+}
+
+/** A finding about a feature quotes its node as its subject. */
+function nodeOf({ node, subject, message }: Finding): string | undefined {
+  return node ?? (message.includes(`\`${subject}\``) ? subject : undefined);
+}
+
+/** Returns one finding for each line. It lists the other nodes that its message does not name, or else the other lines of its file. */
 export function mergeAcrossNodes(findings: readonly Finding[]): readonly Finding[] {
-  const groups = new Map<unknown, { readonly first: Finding; readonly others: string[] }>();
-  for (const finding of findings) {
-    const { severity, rule, message, hint, node = '' } = finding;
-    // A message that names several nodes comes once for each of them.
-    const isSame = (other: Finding): boolean =>
-      other.message === message && other.accepted === finding.accepted && other.where?.line === finding.where?.line;
-    if (message.includes(`\`${node}\``) && findings.find(isSame) !== finding) continue;
-    const key =
-      severity === 'error' || node === ''
-        ? finding
-        : [
-            severity,
-            rule,
-            message.replaceAll(`\`${node}\``, ''),
-            hint,
-            finding.accepted,
-            finding.stops !== undefined,
-          ].join('\0');
-    const group = groups.get(key);
-    if (group === undefined) groups.set(key, { first: finding, others: [] });
-    else if (node !== group.first.node && !group.others.includes(node)) group.others.push(node);
-  }
-  return [...groups.values()].map(({ first, others }) => {
-    const more = others.length > 8 ? ` and ${others.length - 8} more` : '';
-    return others.length === 0
-      ? first
-      : { ...first, message: `${first.message} (also on ${others.slice(0, 8).join(', ')}${more})` };
+  return groupFindings(findings).map(([first, ...rest]) => {
+    const nodes = rest.flatMap((other) => {
+      const [node, { message }] = [nodeOf(other), other];
+      if (node === undefined || node === nodeOf(first)) return [];
+      return message === first.message && replaceNodeName(message, node, '') !== message ? [] : node;
+    });
+    if (nodes.length > 0) return { ...first, message: `${first.message} (also on ${listOf(nodes)})` };
+    const { file, line } = first.where ?? {};
+    const lines = rest.flatMap(({ where }) => (where && where.file === file && where.line !== line ? where.line : []));
+    if (lines.length === 0) return first;
+    return {
+      ...first,
+      message: `${first.message} (also in ${plural(new Set(lines).size, 'line', 'lines')} ${listOf(lines)})`,
+    };
   });
+}
+
+const MAX_LISTED = 8;
+
+function listOf(items: readonly (string | number)[]): string {
+  const distinct = [...new Set(items)];
+  const more = distinct.length > MAX_LISTED ? ` and ${distinct.length - MAX_LISTED} more` : '';
+  return `${distinct.slice(0, MAX_LISTED).join(', ')}${more}`;
 }
 
 /** Formats warnings without source excerpts. If consecutive warnings share a hint, it is printed once. Errors are shown in full. */
 export function renderShortFindings(findings: readonly Finding[], colours: Colours): string {
+  return renderShort(mergeAcrossNodes(findings), colours);
+}
+
+function renderShort(findings: readonly Finding[], colours: Colours): string {
   return findings
     .map((finding, index) => {
       if (finding.severity === 'error') return renderFinding(finding, colours);
@@ -65,7 +85,7 @@ export function abridgeFindings(findings: readonly Finding[], perRule: number, c
   });
   const hidden = distinct.length - shown.length;
   const rest = hidden === 0 ? '' : `${colours.dim(`… and ${hidden} more of the same rules: ichor check shows all`)}\n`;
-  return `${renderShortFindings(shown, colours)}${rest}`;
+  return `${renderShort(shown, colours)}${rest}`;
 }
 
 function renderFinding(finding: Finding, colours: Colours): string {
@@ -81,8 +101,9 @@ function renderFinding(finding: Finding, colours: Colours): string {
   return `${lines.join('\n')}\n`;
 }
 
-/** `2 errors, 1 warning` */
-export function countFindings(findings: readonly Finding[]): string {
+/** Counts the findings as they are printed: `2 errors, 1 warning`. */
+export function countFindings(all: readonly Finding[]): string {
+  const findings = mergeAcrossNodes(all);
   const counts = (['error', 'warning', 'notice'] as const).flatMap((severity) => {
     const count = findings.filter((finding) => finding.severity === severity && finding.accepted === undefined).length;
     return count === 0 ? [] : [counted(count, severity)];

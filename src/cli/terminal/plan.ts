@@ -12,9 +12,9 @@ import { renderSteps } from './plan-steps.ts';
 import { wrapText } from './wrap.ts';
 
 export function renderPlan(screen: PlanScreen): string {
-  const { plan, note, isVerbose, columns, warnings } = screen;
+  const { plan, note, isVerbose, columns } = screen;
   const pending = renderPending(screen);
-  const checked = renderWarningCount(warnings);
+  const checked = renderWarningCount(screen);
   const isExplained = pending.length > 0 && (!isStopped(plan) || plan.held !== undefined);
   const parts =
     plan.steps.length === 0
@@ -32,8 +32,12 @@ export function renderPlan(screen: PlanScreen): string {
 }
 
 /** Returns an empty list if there are no warnings. */
-export function renderWarningCount(count = 0): readonly string[] {
-  return count === 0 ? [] : [`${counted(count, 'warning')} (\`ichor check\` shows ${plural(count, 'it', 'them')}).`];
+export function renderWarningCount({
+  warnings = 0,
+  hasPrintedWarnings,
+}: Pick<PlanScreen, 'warnings' | 'hasPrintedWarnings'>): readonly string[] {
+  const count = counted(warnings, hasPrintedWarnings === true ? 'more warning' : 'warning');
+  return warnings === 0 ? [] : [`${count} (\`ichor check\` shows ${plural(warnings, 'it', 'them')}).`];
 }
 
 /** The findings that `renderPlan` does not already show. */

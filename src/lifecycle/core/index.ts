@@ -57,3 +57,4 @@ export const CORE_STEPS: readonly StepDefinition[] = [
   verifyBackup,
 ];
 export type { BootServers } from './step/step-context.ts';
+export { refusalOf } from './plan/refusal.ts';

@@ -18,7 +18,7 @@ export const CONFIG_RULES = {
     'warning',
     'A worker has a setting that only control planes use.',
     'Move the patch to a class of control planes.',
-    'advice',
+    'no-effect',
   ],
   'cri-config-replaced': [
     'warning',
@@ -30,14 +30,14 @@ export const CONFIG_RULES = {
     'warning',
     'A patch uses config sections from containerd 1, which containerd 2 ignores.',
     'Use `io.containerd.cri.v1.runtime` and `io.containerd.cri.v1.images`.',
-    'advice',
+    'no-effect',
   ],
   'cri-reserved': ['error', 'A patch and a feature write the same containerd file.', 'Keep one.'],
   'duplicate-file': [
     'error or warning',
     "Two patches write the same file. Normally the last patch wins. If the file is containerd's config fragment, the first wins, or before Talos 1.14 the boot fails.",
     'Merge them into one.',
-    'advice',
+    'no-effect',
   ],
   'empty-value': [
     'error or warning',
@@ -82,13 +82,13 @@ export const CONFIG_RULES = {
     'warning',
     'A later patch deletes this KubeletConfig.',
     'Move its settings to `machine.kubelet`.',
-    'advice',
+    'no-effect',
   ],
   'kubernetes-image-differs': [
     'warning',
     'A patch pins a Kubernetes component to a version that differs from `kubernetes`.',
     'Make them equal.',
-    'advice',
+    'no-effect',
   ],
   'kubernetes-image-tag': [
     'error or warning',
@@ -154,7 +154,7 @@ export const CONFIG_RULES = {
     'warning',
     'Talos looks this registry up under another name.',
     'Use the name that the finding suggests.',
-    'advice',
+    'no-effect',
   ],
   'registry-tls-over-http': [
     'error',

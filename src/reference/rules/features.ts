@@ -69,7 +69,7 @@ export const FEATURE_RULES = {
     'warning',
     'Values are nested under a key that the add-on does not have, as for an umbrella chart.',
     'Move them to the top level, or name their file as `FILE#KEY`.',
-    'advice',
+    'no-effect',
   ],
   'cilium-api-address': [
     'warning',

@@ -74,7 +74,7 @@ export const IMAGE_RULES = {
     'warning',
     'A patch writes a list of extensions to a file that Talos does not read.',
     'Use `image.extensions`.',
-    'advice',
+    'no-effect',
   ],
   'gtt-hugepages': [
     'notice',
@@ -114,13 +114,13 @@ export const IMAGE_RULES = {
     'any',
     "The node has a fixed installer or schematic, so the cluster file's extensions and kernel arguments are not built in.",
     'Remove the pin, or make the lists match it.',
-    'advice',
+    'no-effect',
   ],
   'install-extensions-ignored': [
     'warning',
     'Image Factory installers ignore `machine.install.extensions`.',
     'Use `image.extensions`.',
-    'advice',
+    'no-effect',
   ],
   'installer-tag-differs': [
     'error',
@@ -133,7 +133,7 @@ export const IMAGE_RULES = {
     'Remove it.',
     { breaks: ['install', 'upgrade'] },
   ],
-  'kernel-arg-gone': ['warning', 'The kernel argument has no effect in this Talos version.', 'Remove it.', 'advice'],
+  'kernel-arg-gone': ['warning', 'The kernel argument has no effect in this Talos version.', 'Remove it.', 'no-effect'],
   'kernel-arg-unknown': ['warning', 'Ichor does not know the kernel argument.', 'Check the spelling.', 'advice'],
   'kernel-arg-wipes': [
     'error or warning',
@@ -142,10 +142,10 @@ export const IMAGE_RULES = {
     { breaks: ['install', 'upgrade'] },
   ],
   'kernel-args-ignored': [
-    'error or warning',
+    'any',
     '`machine.install.extraKernelArgs` has no effect on a node that boots a unified kernel image (UKI).',
     'Use `image.kernelArgs`.',
-    'advice',
+    { mattersTo: ['install'] },
   ],
   'kubelet-ahead': [
     'error',
@@ -212,7 +212,7 @@ export const IMAGE_RULES = {
     'warning',
     'The META network config has a key that Talos ignores.',
     'Correct its spelling, or remove it.',
-    'advice',
+    'no-effect',
   ],
   'microcode-in-vm': ['notice', 'Microcode does nothing in a VM.', 'Remove the extension.'],
   'module-not-listed': [
@@ -262,7 +262,7 @@ export const IMAGE_RULES = {
     'warning',
     'An ExtensionServiceConfig names a service that no extension of the image has.',
     'Add the extension, or fix the name.',
-    'advice',
+    'no-effect',
   ],
   'talos-known-bad': [
     'any',

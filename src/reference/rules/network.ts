@@ -65,7 +65,7 @@ export const NETWORK_RULES = {
     'warning',
     'A patch gives a node an endpoint that differs from `endpoint` in the cluster file.',
     'Remove the patch, unless you intend it.',
-    'advice',
+    'no-effect',
   ],
   'endpoint-form': ['error', '`endpoint` is not an HTTPS URL.', 'Write `https://HOST:6443`.'],
   'endpoint-host-unknown': [
@@ -228,7 +228,7 @@ export const NETWORK_RULES = {
     'warning',
     'A patch overrides an address, gateway or MTU that the cluster file sets.',
     'Write the same value in both, or remove the link from the patch.',
-    'advice',
+    'no-effect',
   ],
   'pod-range-too-large': [
     'error',

@@ -18,7 +18,7 @@ export const NODE_RULES = {
     'warning',
     '`boot.media` is set on a node that boots from neither a USB drive nor an ISO.',
     'Remove it, or set `boot.primary` or `boot.backup`.',
-    'advice',
+    'no-effect',
   ],
   'boot-persistent-medium': [
     'error',
@@ -65,7 +65,7 @@ export const NODE_RULES = {
     'warning',
     '`limits.upgradeOnlyControlPlane` has no effect without a maintenance window.',
     'Add `limits.windows`.',
-    'advice',
+    'no-effect',
   ],
   'config-over-http': [
     'warning',

@@ -19,10 +19,12 @@ export type Occasion = keyof typeof OCCASIONS;
 export type Consequence =
   /** It predicts that these steps fail or break something. A plan with one prints it, and a certain failure stops the run. */
   | { readonly breaks: readonly Occasion[] }
-  /** It is a notice in `check`, and a warning in a plan with one of these steps. */
+  /** It is a notice that a plan with one of these steps prints, too. That plan's JSON has it as a warning. */
   | { readonly mattersTo: readonly Occasion[] }
   /** The planner finds it, so it is printed in full by each plan that it concerns. */
   | 'in-plan'
+  /** It explains why a setting has no effect. No step shows that, so `plan` and `apply` always print it. */
+  | 'no-effect'
   /** `check` prints it, and a plan at most counts it. */
   | 'advice';
 
@@ -46,7 +48,8 @@ export function occasionsOf(consequence: Consequence | undefined): readonly Occa
 
 export function consequenceText(consequence: Consequence): string {
   if (consequence === 'advice') return 'advice';
+  if (consequence === 'no-effect') return 'printed in every plan';
   if (consequence === 'in-plan') return 'printed in the plan';
   const steps = occasionsOf(consequence).map((occasion) => OCCASIONS[occasion]);
-  return `${'breaks' in consequence ? 'can break' : 'a warning before'} ${steps.join(' or ')}`;
+  return `${'breaks' in consequence ? 'can break' : 'printed before'} ${steps.join(' or ')}`;
 }

@@ -145,7 +145,9 @@ function findingsOnNodes(
       for (const remark of remarksOf(own, node) ?? []) {
         const finding = featureFinding(cluster, own.feature, remark);
         const key = `${finding.rule}\0${finding.message}`;
-        if (!found.has(key)) found.set(key, finding);
+        // `node` would limit the finding to that node's steps, and a feature's add-on has none.
+        const namesNode = finding.message.includes(`\`${node.name}\``);
+        if (!found.has(key)) found.set(key, namesNode ? { ...finding, subject: node.name } : finding);
       }
     }
   }

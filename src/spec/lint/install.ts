@@ -214,7 +214,7 @@ function checkKernelArguments(cluster: ConfiguredCluster, node: NodeSpec, docume
     : `kernel arguments in \`machine.install.extraKernelArgs\` are refused by Talos ${node.talos}: it boots with the command line of the image`;
   return [
     {
-      severity: isForGrub ? 'warning' : 'error',
+      severity: isForGrub ? 'notice' : 'error',
       rule: 'kernel-args-ignored',
       message,
       hint: 'Move the arguments to `image: {kernelArgs: […]}`.',

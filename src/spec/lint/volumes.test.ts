@@ -122,7 +122,7 @@ describe('install', () => {
     expect(places(await lintWith(patch))).toEqual(['error kernel-args-ignored 16:27']);
     // With this setting GRUB uses the arguments. The warning remains for UEFI machines, which do not use GRUB.
     const forGrub = patch.replace('[quiet]', '[quiet], grubUseUKICmdline: false');
-    expect(rules(await lintWith(forGrub))).toEqual(['warning kernel-args-ignored']);
+    expect(rules(await lintWith(forGrub))).toEqual(['notice kernel-args-ignored']);
     expect((await load(spoiled(['v1.13.9', 'v1.11.6'], ['v1.36.3', 'v1.34.1']) + patch)).findings).toEqual([]);
   });
 
