@@ -232,6 +232,14 @@ test("with only a checkout, the run waits for the chain's own sync", async () =>
   expect(await get(world, ROOT)).toHaveProperty('status.lastAppliedRevision');
 }, 300_000);
 
+test('a CNI that both `network.cni` and the chain name is installed once, also with only a checkout', async () => {
+  const world = await converged(CHAIN.replace('repo: "https://git.example/ops"', 'checkout: .'), { cni: 'cilium' });
+
+  const release = { name: 'cilium', namespace: 'kube-system' };
+  const history = await world.withKubernetes(({ objects }) => readHelmHistory(objects, release, { signal }));
+  expect(history).toMatchObject([{ version: '1.20.5', revision: 1 }]);
+}, 300_000);
+
 test.each([
   ["Ichor's own Flux", 'flux', '', ROOT],
   ['Flux from a chart', 'flux', literal('flux2'), ROOT],
@@ -314,4 +322,17 @@ test("the redactor learns the values of the chain's Secrets", async () => {
   await realSources(context, (await chainWorld(CHAIN)).cluster).readFile('settings.yaml', signal);
 
   expect(context.redactor.redact('git refuses q7x2-k9v4')).toBe('git refuses <redacted>');
+});
+
+test('the hints about kube-proxy and CoreDNS give the line for the cluster file', async () => {
+  const git = helmRelease('kube-system', 'cilium', {
+    securityContext: { privileged: true },
+    kubeProxyReplacement: true,
+  });
+  const world = await chainWorld(CHAIN, { git, cni: 'cilium', hasTalosDns: true });
+
+  const hints = (await world.plan()).plan.findings.map(({ hint }) => hint).join('\n');
+
+  expect(hints).toContain('write `kubeProxy: false` under `network`');
+  expect(hints).toContain('`{ cluster: { coreDNS: { disabled: true } } }`');
 });

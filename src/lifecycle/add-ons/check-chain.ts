@@ -150,7 +150,7 @@ function secondDnsFindings(
       ...FAILS,
       certain: 'in-new-cluster',
       message,
-      hint: "Turn Talos' CoreDNS off with a patch, or remove the release.",
+      hint: "Remove the release, or turn Talos' CoreDNS off: add `{ cluster: { coreDNS: { disabled: true } } }` to `patches`.",
     },
   ];
 }

@@ -12,12 +12,14 @@ import { findingAt } from '../../spec/lint/rule.ts';
 import { premiseOf } from '../core/plan/premises.ts';
 import type { PlanInput } from '../core/step/draft.ts';
 import type { Step } from '../core/step/step.ts';
-import { mayBringCrdsBeforeCni } from '../../spec/bootstrap/roles.ts';
+import { gitOpsRelease, mayBringCrdsBeforeCni } from '../../spec/bootstrap/roles.ts';
 
 /** True if the CNI was installed from Git, so that the GitOps tool updates it and the cluster file does not. */
 export function isManagedByGitOps(cluster: Cluster, installed: string | undefined): boolean {
   const { argocd, flux } = gitOpsOf(cluster);
-  return installed?.startsWith(FROM_GIT) === true && (argocd ?? flux)?.repo !== undefined;
+  // A release of the chain may name the repository in its values, and the file then has only a checkout.
+  const syncs = (argocd ?? flux)?.repo !== undefined || gitOpsRelease(cluster) !== undefined;
+  return installed?.startsWith(FROM_GIT) === true && syncs;
 }
 
 /** A suffix for a step's reason that names the source of the version and values. */
@@ -84,9 +86,18 @@ function chartFindings({ title }: Recipe, cluster: Cluster, { cniInGit }: Observ
             ...byRule('cni-lacks-for-talos'),
             ...(loadsModules && { certain: 'always' as const }),
             message: `${place} in Git lacks values that ${title} needs on Talos: ${missing.join('; ')}`,
-            hint: 'Add the missing values in Git before you run `ichor apply`.',
+            hint: missingValuesHint(missing),
             ...where,
           },
         ]),
   ];
+}
+
+/** Values that replace kube-proxy were written on purpose, so there the cluster file has to follow Git. */
+function missingValuesHint(missing: readonly string[]): string {
+  const inGit = 'in Git before you run `ichor apply`.';
+  if (!missing.includes('`kubeProxyReplacement: false`')) return `Add the missing values ${inGit}`;
+  const proxy =
+    'The values in Git replace kube-proxy, so write `kubeProxy: false` under `network` in the cluster file.';
+  return missing.length === 1 ? proxy : `${proxy} Add the other values ${inGit}`;
 }
