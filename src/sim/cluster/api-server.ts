@@ -74,7 +74,7 @@ export function answerKubernetes(simulation: Simulation, machine: string, reques
   if (url.pathname.endsWith('/subjectaccessreviews')) return json(201, { status: { allowed: true } });
   if (!acceptsWrites(cluster.etcd) && needsEtcdSpace(request.method, url))
     return status(500, '', 'etcdserver: mvcc: database space exceeded');
-  if (/\/(pods|deployments|statefulsets|poddisruptionbudgets)\b/.test(url.pathname)) {
+  if (/\/(pods|deployments|statefulsets|poddisruptionbudgets|endpointslices)\b/.test(url.pathname)) {
     const snapshot = currentClusterView(simulation, machine);
     if (snapshot !== undefined) reconcilePods(simulation, machine, snapshot);
   }

@@ -1,6 +1,6 @@
 /**
  * Minimal workload controllers. Deployments and StatefulSets get pods that are stored as objects, stay on their node and take time to stop.
- * Reconciliation runs whenever a client requests pods. No container code is run.
+ * Reconciliation runs whenever a client requests pods or endpoints. No container code is run.
  */
 import { isCniAgent } from './cni-agent.ts';
 import { flagAt, listAt, numberAt, textAt, textMapAt, treeAt, type Tree } from '../machine/tree.ts';
