@@ -5,6 +5,7 @@ import { FLUX_OLDEST_KUBERNETES, type FluxWants } from '../spec/gitops.ts';
 import type { Cluster } from '../spec/model.ts';
 import type { Recipe, SecretRecipe } from './recipe.ts';
 
+export const NEWEST_FLUX = '2.9.4';
 const NAMESPACE = 'flux-system';
 
 export function fluxRecipe(cluster: Cluster, wants: FluxWants): Recipe {
@@ -14,7 +15,7 @@ export function fluxRecipe(cluster: Cluster, wants: FluxWants): Recipe {
     product: 'flux',
     title: 'Flux',
     ...(version === undefined ? {} : { version: version.replace(/^v/, '') }),
-    ...(isAtLeastMinor(cluster.kubernetes, FLUX_OLDEST_KUBERNETES) ? { latest: '2.9.4' } : {}),
+    ...(isAtLeastMinor(cluster.kubernetes, FLUX_OLDEST_KUBERNETES) ? { latest: NEWEST_FLUX } : {}),
     source: {
       kind: 'files',
       places: manifests ?? ['https://github.com/fluxcd/flux2/releases/download/vVERSION/install.yaml'],

@@ -8,6 +8,8 @@ import type { FindChartLogin } from './helm/login.ts';
 
 export interface AddonSources {
   readonly helm: Helm;
+  /** The cluster's GitOps tool is a stand-in, which reads nothing from Git. */
+  readonly isSimulated?: boolean;
   /** Runs `helm template` on this computer, without a cluster. Fails with `not-found` if Helm is not installed. */
   readonly template?: (command: HelmCommand, signal: AbortSignal) => Promise<string>;
   /** Absent in a simulation. */

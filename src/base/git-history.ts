@@ -13,6 +13,35 @@ export type GitAnswer<T> =
 /** `fetched`: the clone has the commit, but not in the history of HEAD. `absent`: it does not have it at all. */
 export type Ancestry = 'included' | 'fetched' | 'absent';
 
+export interface GitClone {
+  /** Its top folder, as an absolute path. */
+  readonly root: string;
+  /** Absent if HEAD is detached. */
+  readonly branch?: string;
+  /** URLs by name. */
+  readonly remotes: Readonly<Record<string, string>>;
+  readonly hasCommit: boolean;
+  /** Git tracks a file in the folder. */
+  readonly hasFolder: boolean;
+}
+
+/** The first thing that keeps the folder's content from the server, as far as the last push or fetch shows. */
+export type PushState =
+  | 'no-repository'
+  | 'no-commit'
+  | 'no-remote'
+  | 'no-branch'
+  | 'uncommitted'
+  | 'unpushed'
+  | 'pushed';
+
+export interface SyncedPart {
+  /** A branch, tag or commit. Without it, any branch of a remote counts. */
+  readonly revision?: string | undefined;
+  /** Only changes below it count. Without it, all commits do, and uncommitted changes do not. */
+  readonly folder?: string | undefined;
+}
+
 /** Each answer is given once and then kept, like the files that a command has read: a `git pull` during a prompt changes neither. */
 export interface GitHistory {
   /** Tells this clone from all others, on any computer. */
@@ -22,6 +51,8 @@ export interface GitHistory {
   /** The last commit that has changed one of the files, and whether one differs from it. */
   lastChange(files: readonly string[]): GitAnswer<GitRevision>;
   ancestry(commit: string): GitAnswer<Ancestry>;
+  clone(): GitAnswer<GitClone>;
+  pushState(synced: SyncedPart): GitAnswer<PushState>;
 }
 
 /** The history of the clone that contains the folder. Opening it runs nothing, and never fails. */

@@ -60,7 +60,12 @@ export function runEvent(plan: z.ZodType): z.ZodType {
           healthyMs: count,
         }),
       },
-      'run-finished': { exit: z.int(), message: text, hint: text.optional() },
+      'run-finished': {
+        exit: z.int(),
+        message: text,
+        hint: text.optional(),
+        applications: z.array(z.looseObject({ name: text, url: text.optional(), unready: text.optional() })).optional(),
+      },
     },
   );
 }

@@ -115,6 +115,16 @@ export const OUTPUTS = {
     content: text.optional(),
     secrets: text.optional(),
     nodes: z.array(text).optional(),
+    repository: z
+      .looseObject({
+        url: text,
+        files: z.array(text),
+        deployKey: text.optional(),
+        hostKeys: z.array(text).optional(),
+        missingRule: z.looseObject({ file: text, rule: text }).optional(),
+        commands: z.array(text),
+      })
+      .optional(),
   }),
   check: z.looseObject({ file: text, ok: flag, findings, nodes: z.array(z.looseObject({})).optional() }).or(fleet),
   add: z.looseObject({ waiting: z.array(z.looseObject({})).optional(), file: text.optional(), node: text.optional() }),

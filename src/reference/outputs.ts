@@ -6,7 +6,7 @@ const IMPORT =
 
 /** Keyed by command name. Commands in `OPERATION_COMMANDS` need no entry. */
 const OUTPUT_SUMMARIES: Readonly<Record<string, string>> = {
-  init: 'The path of the file, or its content with `--print`.',
+  init: 'The path of the file, or its content with `--print`. With `--repo`, also the files of the repository and its deploy key.',
   check: 'The findings. With `--live`, also what was found at each node.',
   add: 'The waiting machines, or the node that was added.',
   discover: 'The machines that answered.',

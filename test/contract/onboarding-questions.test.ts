@@ -45,7 +45,7 @@ test('Enter at every question takes three PCs with Windows, and apply still asks
   );
 });
 
-test('own addresses, Cilium, a second disk and a closed NTS port take ten questions, and the cluster comes up', async () => {
+test('own addresses, Cilium, a second disk and a closed NTS port take eleven questions, and the cluster comes up', async () => {
   const { ichor, file, simulation, boot } = await site(
     usedPc(51),
     usedPc(52),
@@ -58,7 +58,7 @@ test('own addresses, Cilium, a second disk and a closed NTS port take ten questi
   await ichor(INIT, 0, user);
   const run = await ichor('apply --yes --confirm erase:cp-1/sda,erase:cp-2/sda,erase:cp-3/sda');
 
-  expect(user.asked).toHaveLength(10);
+  expect(user.asked).toHaveLength(11);
   expect(user.asked[3]).toContain('/dev/sdb may hold data');
   expect(run).toMatch(/Cilium[^]*3 of 3 nodes Ready/i);
   expect(file()).toMatchObject({

@@ -8,7 +8,7 @@ export type CheckoutState =
   | { readonly kind: 'behind'; readonly commit: string; readonly isFetched: boolean }
   | { readonly kind: 'unknown'; readonly why: string };
 
-export function checkoutState(history: GitHistory, synced: readonly SyncedRevision[]): CheckoutState {
+export function checkoutState(history: Pick<GitHistory, 'ancestry'>, synced: readonly SyncedRevision[]): CheckoutState {
   // A root that cannot apply a commit still hands it to the objects that it made before.
   const answers = synced.flatMap(({ url, commit, fetchedCommit }) =>
     [commit ?? [], fetchedCommit ?? []].flat().map((id) => ({ url, id, answer: history.ancestry(id) })),

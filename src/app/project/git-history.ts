@@ -3,7 +3,16 @@ import { spawnSync } from 'node:child_process';
 import { hostname } from 'node:os';
 import { isAbsolute, relative, resolve, sep } from 'node:path';
 import { messageOf } from '../../base/errors.ts';
-import type { Ancestry, GitAnswer, GitHistory, GitRevision, OpenGitHistory } from '../../base/git-history.ts';
+import type {
+  Ancestry,
+  GitAnswer,
+  GitClone,
+  GitHistory,
+  GitRevision,
+  OpenGitHistory,
+  PushState,
+  SyncedPart,
+} from '../../base/git-history.ts';
 import { visibleText } from '../../base/visible-text.ts';
 import type { Host } from '../environment/host.ts';
 import { findRepositoryRoot, realPathOf } from './repository.ts';
@@ -79,6 +88,54 @@ class LocalHistory implements GitHistory {
       if (this.#git('rev-parse', '--is-shallow-repository') === 'true') throw new Error('the clone is shallow');
       return isFetched ? 'fetched' : 'absent';
     });
+  }
+
+  clone(): GitAnswer<GitClone> {
+    return answer(() => {
+      if (this.#root === undefined) throw new Error(`the folder ${this.#name} is not in a Git repository`);
+      const branch = this.#git('symbolic-ref', '--quiet', 'HEAD')?.replace(/^refs\/heads\//, '');
+      return {
+        root: this.#root,
+        ...(branch !== undefined && { branch }),
+        remotes: this.#remotes(),
+        hasCommit: this.#has('HEAD'),
+        hasFolder: Boolean(this.#git('ls-files', '--', '.')),
+      };
+    });
+  }
+
+  pushState({ revision = 'HEAD', folder }: SyncedPart): GitAnswer<PushState> {
+    return answer(() => {
+      // `ichor watch` has fetched this tree from the server.
+      if (this.#checkedOut !== undefined) return 'pushed';
+      if (this.#root === undefined) return 'no-repository';
+      if (!this.#has('HEAD') || !this.#git('ls-tree', '--name-only', 'HEAD'))
+        return this.#root === this.#folder ? 'no-commit' : 'no-repository';
+      const remotes = Object.keys(this.#remotes());
+      if (remotes.length === 0) return 'no-remote';
+      const branches = remotes.map((name) => `refs/remotes/${name}/${revision}`).filter((ref) => this.#has(ref));
+      if (branches.length === 0 && revision !== 'HEAD') {
+        if (/^[\da-f]{7,64}$/.test(revision) || this.#has(`refs/tags/${revision}`))
+          throw new Error('a clone does not record which tags and commits the server has');
+        return 'no-branch';
+      }
+      if (folder !== undefined && this.#isDirty([folder])) return 'uncommitted';
+      const pushed = revision === 'HEAD' ? ['--remotes'] : branches;
+      return this.#git('rev-list', '--max-count=1', 'HEAD', '--not', ...pushed, '--', folder ?? '.')
+        ? 'unpushed'
+        : 'pushed';
+    });
+  }
+
+  #remotes(): GitClone['remotes'] {
+    const lines = this.#git('config', '--local', '--get-regexp', String.raw`^remote\..*\.url$`) ?? '';
+    return Object.fromEntries(
+      [...lines.matchAll(/^remote\.(\S+)\.url (.*)$/gm)].map(([, name = '', url = '']) => [name, url]),
+    );
+  }
+
+  #has(ref: string): boolean {
+    return this.#git('rev-parse', '--verify', '--quiet', ref) !== undefined;
   }
 
   /** The history of a repository that merely surrounds the folder, as one of a home directory does, says nothing about it. */

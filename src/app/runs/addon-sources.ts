@@ -137,6 +137,7 @@ export function addonsOfSimulation(host: Host, cluster: Cluster, simulated: stri
 }
 
 export const simulatedAddons: AddonSources = {
+  isSimulated: true,
   helmImage: '',
   async helm(command, { objects }, signal) {
     const [args, values] = simulatedCall(command);

@@ -21,6 +21,9 @@ import { reviewCluster, type Interview } from '../onboarding/interview.ts';
 import { DHCP_NOTE, keepsAddress, renderProposals, renderSurveys, timeWarnings } from '../onboarding/machines.ts';
 import { fileExists, refuseWrongValues, writeNewFile } from '../onboarding/new-file.ts';
 import { terminalPrompts } from '../onboarding/prompts.ts';
+import { explainRepository, prepareRepository, repositoryJson, warnOfToken } from '../onboarding/first-repository.ts';
+import { askSource, sourceFromFlags } from '../onboarding/repository-questions.ts';
+import { refuseOccupied, takenName, writeRepository } from '../../app/first-repository/repository.ts';
 import { print, printJson, say } from '../output.ts';
 import { openEnvironment } from '../world.ts';
 import type { InitFlags } from './init.ts';
@@ -32,6 +35,9 @@ export async function initFromMachines(context: IchorContext, flags: InitFlags, 
   const secrets = join(dirname(file), NEW_SECRETS_FILE);
   const subnet = requireSubnet(context, flags);
   if (!flags.print) refuseExisting(context, { file, secrets });
+  const prompts = flags.yes ? undefined : (context.prompts ?? terminalPrompts(context.signal));
+  if (flags.repo !== undefined) refuseOccupied(context, dirname(file));
+  const given = await sourceFromFlags(context, flags, prompts);
   const environment = openEnvironment(context, flags);
   say(context, `Looking for machines in maintenance mode in ${subnet} …`);
   const { machines, skipped } = await findMachines(context, environment, subnet);
@@ -56,12 +62,29 @@ export async function initFromMachines(context: IchorContext, flags: InitFlags, 
   const content = proposalText(proposal);
   if (flags.print) return flags.output === 'json' ? printJson(context, { content }) : print(context, content);
 
+  const isOffered = prompts !== undefined && takenName(context, dirname(file)) === undefined;
+  const source = given ?? (isOffered ? await askSource(context, prompts) : undefined);
+  const drafted =
+    source &&
+    (await prepareRepository(context, flags, { file, text: content, source, newCluster: { isInUse, prompts } }));
   await writeSecrets(context, resolve(context.cwd, secrets), { ...flags, talos: proposal.talos });
-  await writeNewFile(context, file, content);
-  if (flags.output === 'json')
-    return printJson(context, { file, secrets, nodes: proposal.nodes.map(({ name }) => name) });
+  await writeNewFile(context, file, drafted?.text ?? content);
+  if (drafted !== undefined) {
+    await writeRepository(context, drafted);
+    warnOfToken(context, flags, file, drafted);
+  }
+  if (flags.output === 'json') {
+    const nodes = proposal.nodes.map(({ name }) => name);
+    return printJson(context, {
+      file,
+      secrets,
+      nodes,
+      ...(drafted && { repository: repositoryJson(context, drafted) }),
+    });
+  }
   say(context, `Wrote ${file} and ${secrets} (encrypted). Keep both in Git.`);
   if (proposal.nodes.some(keepsAddress)) say(context, DHCP_NOTE);
+  if (drafted !== undefined) explainRepository(context, drafted);
   say(context, `Next: ichor apply${file === defaultFile(context.cwd) ? '' : ` -f ${shellWord(file)}`}`);
 }
 

@@ -20,10 +20,12 @@ export async function runInit(
     return output === 'json' ? printJson(this, { file: path }) : say(this, `Wrote ${path}.`);
   }
   if (flags.discover) return (await import('./init-discover.run.ts')).initFromMachines(this, flags, file);
-  if (flags.machines !== undefined || flags.age !== undefined)
+  if (flags.machines !== undefined || (flags.age !== undefined && flags.repo === undefined))
     throw new IchorError('invalid-input', '--machines and --age need --discover');
   if (flags.usedDisks || flags.firstAddress !== undefined)
     throw new IchorError('invalid-input', '--used-disks and --first-address need --discover');
+  if (flags.public || (flags.repo ?? flags.tokenFile ?? flags.knownHosts ?? flags.loadBalancerRange) !== undefined)
+    return (await import('./init-repository.run.ts')).initWithRepository(this, flags, file);
   const text = renderTemplate(flags);
   await refuseWrongValues(this, file, text);
   if (isPrinted) return output === 'json' ? printJson(this, { content: text }) : print(this, text);

@@ -24,6 +24,11 @@ export interface InitFlags extends OutputFlags, WorldFlags {
   readonly talos?: string;
   readonly kubernetes?: string;
   readonly print: boolean;
+  readonly repo?: string;
+  readonly tokenFile?: string;
+  readonly public: boolean;
+  readonly knownHosts?: string;
+  readonly loadBalancerRange?: string;
 }
 
 function parseCount(text: string): number {
@@ -44,7 +49,7 @@ export const initCommand = buildCommand<InitFlags, [string?], IchorContext>({
         brief: 'Scan --subnet for machines in maintenance mode, and write a cluster file and secrets for them',
         default: false,
       },
-      yes: { kind: 'boolean', brief: 'With --discover: accept the proposals without asking', default: false },
+      yes: { kind: 'boolean', brief: 'With --discover or --repo: accept the proposals without asking', default: false },
       machines: {
         kind: 'parsed',
         parse: parseCount,
@@ -78,6 +83,11 @@ export const initCommand = buildCommand<InitFlags, [string?], IchorContext>({
       },
       talos: optionalText('Talos version (default: the newest that this Ichor knows)', 'vX.Y.Z'),
       kubernetes: optionalText('Kubernetes version (default: the Talos version’s default)', 'vX.Y.Z'),
+      repo: optionalText('Also write a first repository for Flux, which you push to this URL', 'URL'),
+      tokenFile: optionalText('With an HTTPS --repo: the file with a token for Flux, or - for standard input', 'FILE'),
+      public: { kind: 'boolean', brief: 'With an HTTPS --repo: Flux needs no token to read it', default: false },
+      knownHosts: optionalText('With an SSH --repo: the server’s host keys (default: ask the server)', 'FILE'),
+      loadBalancerRange: optionalText('With --repo and --cni cilium: free addresses for load balancers', 'FIRST-LAST'),
       print: { kind: 'boolean', brief: 'Print the cluster file instead of writing it', default: false },
       age: recipientFlag,
       schema: {
@@ -99,6 +109,7 @@ export const initCommand = buildCommand<InitFlags, [string?], IchorContext>({
     'With --discover, it proposes roles, names, addresses, install disks, hardware and the CNI, and asks you to confirm each. It creates an age key if needed. Next, run `ichor apply`.',
     '--yes needs --machines, and --used-disks if a machine has data on an internal disk. It sets a VIP only from --vip.',
     'Without --discover, it writes a template. Fill in MAC addresses and disks, then run `ichor secrets generate --own-key` and `ichor apply`.',
+    'With --repo, it also writes a repository for Flux with one application, and pushes nothing. If the cluster file exists, it gets only the key `gitops`.',
     'It never overwrites a cluster file, secrets or a key. It also writes cluster.schema.json, which editors use for validation and completion.',
   ),
 });

@@ -23,7 +23,9 @@ export function fileExists(cwd: string, file: string): IchorError {
   const found = recogniseFile(cwd, file);
   if (found !== undefined && found.kind !== 'cluster')
     return new IchorError('refused', `${file} already exists, and is ${found.what}`, { hint: found.hint });
-  return new IchorError('refused', `${file} already exists`, { hint: 'Choose another file, or --print the template.' });
+  return new IchorError('refused', `${file} already exists`, {
+    hint: 'Choose another file, or --print the template. `ichor init --repo URL` gives this cluster a repository for Flux.',
+  });
 }
 
 export async function replaceSchema(context: IchorContext, file: string): Promise<string> {

@@ -1,11 +1,11 @@
 /** Terminal prompts. Ctrl-C ends the command, and control characters in text from machines are escaped. */
-import { select, text } from '@clack/prompts';
+import { password, select, text } from '@clack/prompts';
 import { IchorError } from '../../base/errors.ts';
 import { safeText } from '../terminal/safe-text.ts';
 
 export interface Prompts {
-  /** Enter alone gives the proposal, and typing replaces it. */
-  text(question: string, proposal: string): Promise<string>;
+  /** Enter alone gives the proposal, and typing replaces it. A secret answer is not shown. */
+  text(question: string, proposal: string, options?: { readonly isSecret: boolean }): Promise<string>;
   /** The first option is the default. */
   select<Value>(question: string, options: readonly (readonly [label: string, value: Value])[]): Promise<Value>;
 }
@@ -49,14 +49,15 @@ export function terminalPrompts(signal: AbortSignal): Prompts {
   const common = (question: string) => ({ message: safeText(question, false), output: process.stderr, signal });
   const stopped = new IchorError('interrupted', 'stopped before anything was written');
   return {
-    async text(question, proposal) {
-      const answer = await text({
+    async text(question, proposal, options) {
+      const answer = await (options?.isSecret === true ? password : text)({
         ...common(question),
         placeholder: safeText(proposal, false),
         defaultValue: safeText(proposal, false),
       });
       if (typeof answer === 'symbol') throw stopped;
-      return answer.trim() || proposal;
+      // An empty password comes back as undefined.
+      return (answer ?? '').trim() || proposal;
     },
     async select(question, options) {
       const answer = await select({

@@ -33,8 +33,14 @@ export function renderEnding(result: RunResult, view: EndingView): string {
     ...(hint === undefined ? [] : [`  hint: ${hint}`]),
     // A path stays on one line, so that it can be copied.
     ...saved.map(({ what, path }) => `Saved ${what}: ${path}`),
+    ...(isEnded ? (result.applications ?? []).map(applicationLine) : []),
     ...suggestNextCommands(result).map((next) => `Next: ${next}${next.startsWith('ichor ') ? (view.flags ?? '') : ''}`),
   ].join('\n');
+}
+
+function applicationLine({ name, url, unready }: NonNullable<RunResult['applications']>[number]): string {
+  if (unready === undefined) return `Open ${name}: ${url}`;
+  return `${name} does not answer yet${url === undefined ? '' : ` at ${url}`}: ${unready}`;
 }
 
 /** Suggests the next commands. By default, suggests nothing after a failure (its hint does that) or after a run with nothing to do. */

@@ -8,6 +8,7 @@ import { tryAddon } from './steps/try-addon.ts';
 export { missingHardwareFindings } from './missing-hardware.ts';
 export { addonState, wantedRecipes } from './addon-state.ts';
 export { ciliumBeforeKernel, ciliumKernelFindings } from './cilium-kernel.ts';
+export { awaitApplications, findFirstSyncProblems } from './first-sync.ts';
 export { pinnedLinks, readChainLinkFindings } from './pinned-links.ts';
 export { planAddons } from './plan-addons.ts';
 export { checkCheckout, type CheckoutVerdict } from './outdated-checkout.ts';

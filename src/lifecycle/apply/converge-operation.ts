@@ -5,7 +5,7 @@ import { unmetText, type Condition } from '../../health/condition.ts';
 import type { Cause } from '../../health/diagnose.ts';
 import { hasSecondNode } from '../../observe/facts/kubernetes-nodes.ts';
 import type { Cluster } from '../../spec/model.ts';
-import { withChainFindings } from '../add-ons/index.ts';
+import { awaitApplications, findFirstSyncProblems, withChainFindings } from '../add-ons/index.ts';
 import { findUnusedBackup } from '../bring-up/index.ts';
 import { notInEffectText } from '../config/index.ts';
 import type { AssessTimeouts } from '../core/engine/assess.ts';
@@ -53,6 +53,7 @@ export function converge({ nodes, rebuilds }: ConvergeWork = {}): Operation {
       // A rebuild is meant to give an empty cluster, so unused backups are not reported.
       ...(rebuilds === undefined ? await findUnusedBackup(deps, plan, signal) : []),
       ...(await findUndoneCommits(deps, plan, signal, input)),
+      ...(await findFirstSyncProblems(deps, plan, signal, input)),
     ],
     plan(input) {
       const whole = planCluster(input);
@@ -64,7 +65,12 @@ export function converge({ nodes, rebuilds }: ConvergeWork = {}): Operation {
     endsAfter: powersClusterOff,
     async end(run) {
       if (powersClusterOff(run.plan)) return endBeforeTransport(run);
-      const ending = await finishRun(run, { nodes, rebuilds });
+      // Comes first, so that the health checks do not see a sync that has only begun.
+      const applications = await awaitApplications(run);
+      const ending = {
+        ...(await finishRun(run, { nodes, rebuilds })),
+        ...(applications.length > 0 && { applications }),
+      };
       if ([0, ERROR_CODES['changes-pending'].exit].includes(ending.exit)) await endRebuild(run, { nodes, rebuilds });
       return withKubeconfigHint(run, withRebootForGrowth(run, ending));
     },

@@ -167,7 +167,7 @@ export const ADDON_KEYS: KeyEntries = {
     'addon',
   ],
   'gitops.flux.checkout': [
-    "A local clone, relative to this file. Ichor reads the CNI's chart from it instead of fetching the repository.",
+    "A local clone, relative to this file. Ichor reads the CNI's chart from it instead of fetching the repository, and warns before the first sync if it is not pushed.",
     'none',
     '../ops',
     'none',

@@ -59,6 +59,18 @@ export const BOOTSTRAP_RUN_RULES = {
     'Fix the cause, or rebuild with `--confirm skip:bootstrap-check`.',
     'in-plan',
   ],
+  'gitops-not-pushed': [
+    'warning',
+    'The plan installs the GitOps tool, but the checkout has no commit or no remote, or has changes that are not pushed.',
+    'Commit and push.',
+    'in-plan',
+  ],
+  'gitops-placeholder': [
+    'warning',
+    "The plan installs the GitOps tool, but a Secret of the chain or the repository's URL is still that of the example.",
+    'Enter your own values.',
+    'in-plan',
+  ],
   'bootstrap-left-to-git': [
     'notice',
     'Git owns an item of the chain, so its entry in the file takes effect at the next rebuild.',

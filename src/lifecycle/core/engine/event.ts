@@ -1,4 +1,5 @@
 /** The one stream of events of a run. The terminal, `--output json`, the journal and the web view all render these and nothing else. */
+import type { Application } from '../../../kubernetes/addons/applications.ts';
 import type { IchorErrorCode } from '../../../base/errors.ts';
 import type { Condition } from '../../../health/condition.ts';
 import type { NodeObservation } from '../../../observe/facts/observation.ts';
@@ -48,7 +49,13 @@ export type EventBody =
   | { readonly kind: 'step-failed'; readonly code: IchorErrorCode; readonly message: string; readonly hint?: string }
   | { readonly kind: 'condition'; readonly condition: Condition }
   | { readonly kind: 'drill'; readonly drill: NodeDrill }
-  | { readonly kind: 'run-finished'; readonly exit: RunExit; readonly message: string; readonly hint?: string };
+  | {
+      readonly kind: 'run-finished';
+      readonly exit: RunExit;
+      readonly message: string;
+      readonly hint?: string;
+      readonly applications?: readonly Application[];
+    };
 
 /** The exit codes with which a run can end. */
 export type RunExit = 0 | 1 | 2 | 3 | 4 | 5 | 130;

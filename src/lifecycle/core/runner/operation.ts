@@ -4,6 +4,7 @@ import type { IchorError } from '../../../base/errors.ts';
 import type { OpenGitHistory } from '../../../base/git-history.ts';
 import type { Condition } from '../../../health/condition.ts';
 import type { WantedImage } from '../../../images/drift.ts';
+import type { Application } from '../../../kubernetes/addons/applications.ts';
 import type { Finding } from '../../../spec/finding.ts';
 import type { Cluster } from '../../../spec/model.ts';
 import type { Notes } from '../../../store/notes.ts';
@@ -212,6 +213,8 @@ export interface Ending {
   readonly hint?: string;
   /** The suggested next command. Defaults to the one from the steps' outcomes. */
   readonly next?: string;
+  /** The applications whose Services ask for their URL to be shown. */
+  readonly applications?: readonly Application[];
   /** The error that has ended the run. */
   readonly error?: IchorError;
 }

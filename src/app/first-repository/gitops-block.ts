@@ -1,0 +1,72 @@
+/** Adds `gitops` to the text of a cluster file. Every other character stays. Pure. */
+import { isDeepStrictEqual } from 'node:util';
+import { parse, parseDocument, stringify } from 'yaml';
+import { NEWEST_FLUX } from '../../addons/flux.ts';
+import { IchorError } from '../../base/errors.ts';
+import { isAtLeastMinor } from '../../catalog/version.ts';
+import { FLUX_OLDEST_KUBERNETES, OLDER_FLUX } from '../../spec/gitops.ts';
+import { FLUX_FOLDER } from './manifests.ts';
+import type { Placement } from './placement.ts';
+import type { RepositoryUrl } from './repository-url.ts';
+import type { HostKey } from './ssh-keys.ts';
+
+/** Flux' age key and its credential for Git. Only the user's keys open it. */
+export const FLUX_SECRETS_FILE = 'flux.sops.yaml';
+
+export type GitAccess =
+  | { readonly kind: 'public' }
+  | { readonly kind: 'token'; readonly token: string }
+  | { readonly kind: 'ssh'; readonly hostKeys: readonly HostKey[] };
+
+export interface GitOpsSettings extends Placement {
+  readonly repository: RepositoryUrl;
+  readonly access: GitAccess;
+  readonly kubernetes: string;
+}
+
+export function withGitOps(text: string, file: string, settings: GitOpsSettings): string {
+  const newline = text.includes('\r\n') ? '\r\n' : '\n';
+  const block = gitOpsLines(settings);
+  const edited = `${text}${text.endsWith('\n') ? '' : newline}${['', ...block, ''].join(newline)}`;
+  const document = parseDocument(edited);
+  const expected = { ...parseDocument(text).toJS(), ...parse(block.join('\n')) };
+  if (document.errors.length === 0 && isDeepStrictEqual(document.toJS(), expected)) return edited;
+  throw new IchorError('invalid-input', `Ichor cannot add \`gitops\` at the end of ${file} without changing the rest`, {
+    hint: 'Nothing was written. The file must be one YAML map in block style, with its keys at the start of their lines.',
+  });
+}
+
+function gitOpsLines(settings: GitOpsSettings): readonly string[] {
+  const { repository, kubernetes, branch, prefix, checkout } = settings;
+  const older = OLDER_FLUX.find((one) => isAtLeastMinor(kubernetes, one.kubernetes))?.version;
+  const version = isAtLeastMinor(kubernetes, FLUX_OLDEST_KUBERNETES) ? NEWEST_FLUX : older;
+  const lines = [
+    ...(version === undefined
+      ? []
+      : ['# renovate: datasource=github-releases depName=fluxcd/flux2', `version: "${version}"`]),
+    `repo: ${scalar(repository.url)}`,
+    `revision: ${scalar(branch)}`,
+    `path: ${scalar(`${prefix}${FLUX_FOLDER}`)}`,
+    `checkout: ${scalar(checkout)} # your clone`,
+    `ageKey: ${reference('ageKey')} # opens only the Secrets of applications`,
+    ...credentialLines(settings),
+  ];
+  return ['gitops:', '  flux:', ...lines.map((line) => `    ${line}`)];
+}
+
+function credentialLines({ access, repository }: GitOpsSettings): readonly string[] {
+  if (access.kind === 'public') return [];
+  const lines =
+    access.kind === 'token'
+      ? [`username: ${scalar(repository.username)}`, `password: ${reference('token')}`]
+      : [`sshKey: ${reference('sshKey')}`, 'knownHosts: |', ...access.hostKeys.map(({ line }) => `  ${line}`)];
+  return ['credentials:', ...lines.map((line) => `  ${line}`)];
+}
+
+function reference(key: string): string {
+  return `{ sops: "${FLUX_SECRETS_FILE}#${key}" }`;
+}
+
+function scalar(value: string): string {
+  return stringify(value, { lineWidth: 0 }).trim();
+}

@@ -1,0 +1,157 @@
+/** The part of `init` that gives a cluster its first repository: drafts the files, and tells the user what is left to do. */
+import { existsSync } from 'node:fs';
+import { dirname, isAbsolute, join, relative, resolve, sep } from 'node:path';
+import { withAnnouncements } from '../../app/first-repository/address-pool.ts';
+import { withGitOps } from '../../app/first-repository/gitops-block.ts';
+import { placeRepository, type Placement } from '../../app/first-repository/placement.ts';
+import { pagesOf } from '../../app/first-repository/repository-url.ts';
+import { draftRepository, refuseOccupied, type FirstRepository } from '../../app/first-repository/repository.ts';
+import { networkOwners, type IsInUse } from '../../app/onboarding/addresses.ts';
+import { loadFile, refuseErrors } from '../../app/project/cluster-file.ts';
+import { IchorError } from '../../base/errors.ts';
+import { optional } from '../../base/record.ts';
+import { readTextFileIfThere } from '../../base/text-file.ts';
+import { isSopsText } from '../../secrets/sops/file.ts';
+import { SCHEMA_FILE } from '../../spec/schema-url.ts';
+import { cniWants, gitOpsToolOf } from '../../spec/bootstrap/roles.ts';
+import { wantedIp, type Cluster } from '../../spec/model.ts';
+import type { InitFlags } from '../commands/init.ts';
+import type { IchorContext } from '../context.ts';
+import { print, say } from '../output.ts';
+import type { Prompts } from './prompts.ts';
+import { choosePool, type GitSource } from './repository-questions.ts';
+
+export interface RepositoryOrder {
+  readonly file: string;
+  /** The cluster file without `gitops`. */
+  readonly text: string;
+  readonly source: GitSource;
+  /** Present if the file is new. Only then may its `network` change. */
+  readonly newCluster?: { readonly isInUse: IsInUse; readonly prompts: Prompts | undefined };
+}
+
+export interface DraftedRepository extends FirstRepository, GitSource {
+  /** The cluster file with `gitops`. */
+  readonly text: string;
+  readonly cluster: Cluster;
+  readonly commandsFor: Placement['commandsFor'];
+}
+
+/** Throws unless the cluster file and its folder can take a first repository. */
+export async function loadWithoutGitOps(context: IchorContext, file: string, text: string): Promise<Cluster> {
+  const cluster = await load(context, file, text);
+  if (cluster.gitops !== undefined || gitOpsToolOf(cluster) !== undefined)
+    throw new IchorError('refused', `${file} already names a GitOps tool`, {
+      hint: 'Nothing was written. To change its repository, edit `gitops`.',
+    });
+  refuseOccupied(context, dirname(file));
+  return cluster;
+}
+
+/** Every check has passed once this returns, and no file of the repository is written yet. */
+export async function prepareRepository(
+  context: IchorContext,
+  flags: InitFlags,
+  { file, text: plain, source, newCluster }: RepositoryOrder,
+): Promise<DraftedRepository> {
+  const cluster = await loadWithoutGitOps(context, file, plain);
+  const { network, nodes, kubernetes } = cluster;
+  const hasCilium = cniWants(network.cni)?.product === 'cilium';
+  if (flags.loadBalancerRange !== undefined && !hasCilium)
+    throw new IchorError('invalid-input', '--load-balancer-range needs Cilium, which announces the addresses', {
+      hint: 'Nothing was written. Add --cni cilium, or leave the range out to get a NodePort.',
+    });
+  const owners = [...networkOwners(network), ...nodes.map((node) => [wantedIp(node), node.name] as const)];
+  const space = { subnet: network.subnet ?? '', owners };
+  const pool =
+    newCluster && hasCilium
+      ? await choosePool(flags.loadBalancerRange, { ...space, isInUse: newCluster.isInUse }, newCluster.prompts)
+      : undefined;
+  const settings = { ...source, ...placeRepository(context, dirname(file), source.repository), kubernetes };
+  const text = withGitOps(pool === undefined ? plain : withAnnouncements(plain), file, settings);
+  await load(context, file, text);
+  const drafted = await draftRepository(context, { ...settings, cluster, pool, recipients: flags.age });
+  return { ...drafted, ...source, text, cluster, commandsFor: settings.commandsFor };
+}
+
+async function load(context: IchorContext, file: string, text: string): Promise<Cluster> {
+  const own = resolve(context.cwd, file);
+  const { cluster, findings } = await loadFile(context, file, (path, named) =>
+    path === own ? text : readTextFileIfThere(path, named),
+  );
+  refuseErrors(file, findings);
+  if (cluster === undefined) throw new IchorError('invalid-input', `${file} is not a cluster file`);
+  return cluster;
+}
+
+function writtenNames({ files, synced }: DraftedRepository): readonly string[] {
+  return [...new Set([...files.keys()].map((path) => (path.startsWith(synced) ? synced : path)))];
+}
+
+function isBeside({ cwd }: IchorContext, file: string, path: string): boolean {
+  const way = relative(resolve(cwd, dirname(file)), resolve(cwd, path));
+  return !isAbsolute(way) && way.split(sep)[0] !== '..';
+}
+
+/** They name each path, since `git add .` would also publish a kubeconfig or an unencrypted bundle that lies in the folder. */
+function gitCommands(context: IchorContext, drafted: DraftedRepository): readonly string[] {
+  const { file, secrets } = drafted.cluster;
+  const schema = join(dirname(file), SCHEMA_FILE);
+  const isEncrypted = isSopsText(readTextFileIfThere(resolve(context.cwd, secrets), secrets) ?? '');
+  return drafted.commandsFor([
+    file,
+    ...(existsSync(resolve(context.cwd, schema)) ? [schema] : []),
+    ...(isEncrypted && isBeside(context, file, secrets) ? [secrets] : []),
+    ...writtenNames(drafted),
+  ]);
+}
+
+/** The field `repository` of the JSON output. Call it once the files are written. */
+export function repositoryJson(context: IchorContext, drafted: DraftedRepository): object {
+  const { repository, access, files, deployKey, missingRule } = drafted;
+  return {
+    url: repository.url,
+    files: [...files.keys()],
+    ...optional('deployKey', deployKey),
+    ...(access.kind === 'ssh' && { hostKeys: access.hostKeys.map(({ fingerprint }) => fingerprint) }),
+    ...optional('missingRule', missingRule),
+    commands: gitCommands(context, drafted),
+  };
+}
+
+/** Warns of what exposes the token. */
+export function warnOfToken(context: IchorContext, { tokenFile }: InitFlags, file: string, source: GitSource): void {
+  if (source.access.kind !== 'token') return;
+  if (source.repository.protocol === 'http')
+    say(context, 'warning: over http://, Flux sends the token unencrypted. Prefer https:// or SSH.');
+  if (tokenFile !== undefined && tokenFile !== '-' && isBeside(context, file, tokenFile))
+    say(context, `warning: ${tokenFile} has the token in the clear. Delete it, so that it is never committed.`);
+}
+
+/** Lines to copy go to standard output, where they are never wrapped. */
+export function explainRepository(context: IchorContext, drafted: DraftedRepository): void {
+  const { repository, access, deployKey, missingRule, ownRenovateConfig } = drafted;
+  const pages = pagesOf(repository);
+  const step = (text: string, lines: readonly string[]): void => {
+    say(context, `\n${text}`);
+    print(context, lines.map((line) => `  ${line}`).join('\n'));
+  };
+  say(context, `Wrote a repository for Flux: ${writtenNames(drafted).join(', ')}`);
+  if (ownRenovateConfig !== undefined)
+    say(context, `${ownRenovateConfig} is unchanged. \`ichor export renovate\` prints what to add to it.`);
+  if (missingRule !== undefined) {
+    say(context, `\n${missingRule.file} is unchanged. Make this its first rule, so that Flux can open new Secrets:`);
+    print(context, missingRule.rule);
+  }
+  if (access.kind === 'ssh')
+    step(
+      `Flux will trust these keys of ${repository.host}. Compare them with ${pages.fingerprints ?? "the server's own"}`,
+      access.hostKeys.map(({ fingerprint }) => fingerprint),
+    );
+  if (deployKey !== undefined)
+    step(`Add this deploy key to the repository, read-only${pages.deployKeys ? `, at ${pages.deployKeys}` : ':'}`, [
+      deployKey,
+    ]);
+  step('Commit and push:', gitCommands(context, drafted));
+  say(context, '');
+}

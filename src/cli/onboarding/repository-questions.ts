@@ -1,0 +1,124 @@
+/** What `init` must know for a first repository. Flags answer first, and a person answers the rest. */
+import { resolve } from 'node:path';
+import { poolOf, poolProblem, type AddressPool } from '../../app/first-repository/address-pool.ts';
+import type { GitAccess } from '../../app/first-repository/gitops-block.ts';
+import { parseRepositoryUrl, type RepositoryUrl } from '../../app/first-repository/repository-url.ts';
+import { hostKeysIn, scanHostKeys } from '../../app/first-repository/ssh-keys.ts';
+import type { AddressSpace } from '../../app/onboarding/addresses.ts';
+import { IchorError } from '../../base/errors.ts';
+import { readTextFile } from '../../base/text-file.ts';
+import type { InitFlags } from '../commands/init.ts';
+import type { IchorContext } from '../context.ts';
+import { ask, NONE, type Prompts } from './prompts.ts';
+
+export interface GitSource {
+  readonly repository: RepositoryUrl;
+  readonly access: GitAccess;
+}
+
+function wrong(message: string, hint = ''): IchorError {
+  return new IchorError('invalid-input', message, { hint: `Nothing was written. ${hint}`.trim() });
+}
+
+export function refuseMisplacedFlags(flags: InitFlags): void {
+  const { repo, tokenFile, knownHosts, loadBalancerRange } = flags;
+  if (repo === undefined && (flags.public || (tokenFile ?? knownHosts ?? loadBalancerRange) !== undefined))
+    throw wrong('--token-file, --public, --known-hosts and --load-balancer-range need --repo');
+  if (repo !== undefined && flags.print) throw wrong('--repo writes several files, so it cannot be used with --print');
+}
+
+/** The repository that the flags name. It is read before the scan, so that a wrong flag costs no answers. */
+export async function sourceFromFlags(
+  context: IchorContext,
+  flags: InitFlags,
+  prompts: Prompts | undefined,
+): Promise<GitSource | undefined> {
+  const { repo, tokenFile, knownHosts } = flags;
+  refuseMisplacedFlags(flags);
+  if (repo === undefined) return undefined;
+  const repository = parseRepositoryUrl(repo);
+  const isSsh = repository.protocol === 'ssh';
+  if (isSsh && (flags.public || tokenFile !== undefined))
+    throw wrong('--token-file and --public need an https:// URL', 'For SSH, Ichor generates a deploy key.');
+  if (!isSsh && knownHosts !== undefined) throw wrong('--known-hosts needs an SSH URL');
+  if (flags.public && tokenFile !== undefined) throw wrong('a --public repository needs no --token-file');
+  if (flags.public) return { repository, access: { kind: 'public' } };
+  if (knownHosts !== undefined) {
+    const hostKeys = hostKeysIn(readTextFile(resolve(context.cwd, knownHosts), knownHosts), repository);
+    if (hostKeys.length === 0)
+      throw wrong(`${knownHosts} has no key of ${repository.host}`, 'It needs the lines that `ssh-keyscan` prints.');
+    return { repository, access: { kind: 'ssh', hostKeys } };
+  }
+  if (tokenFile === undefined) return { repository, access: await findAccess(context, repository, prompts) };
+  return { repository, access: tokenAccess(context, await readToken(context, tokenFile)) };
+}
+
+/** The error does not name the file, since a token that was typed in its place would be printed. */
+async function readToken(context: IchorContext, file: string): Promise<string> {
+  if (file === '-') return context.readStdin();
+  try {
+    return readTextFile(resolve(context.cwd, file), file);
+  } catch {
+    throw wrong('the file of --token-file cannot be read', 'Give the path of a text file, or - for standard input.');
+  }
+}
+
+/** Offers a repository. Undefined if the person wants none. */
+export async function askSource(context: IchorContext, prompts: Prompts): Promise<GitSource | undefined> {
+  let source: GitSource | undefined;
+  const question = `URL of an empty Git repository, to get Flux and a first application; or "${NONE}"`;
+  await ask(prompts, question, NONE, async (text) => {
+    if (text === NONE) return undefined;
+    try {
+      const repository = parseRepositoryUrl(text);
+      source = { repository, access: await findAccess(context, repository, prompts) };
+      return undefined;
+    } catch (reason) {
+      if (!(reason instanceof IchorError) || reason.code === 'interrupted') throw reason;
+      return `This cannot work: ${reason.message}. ${reason.hint?.replace(/^Nothing was written\. ?/, '') ?? ''}`;
+    }
+  });
+  return source;
+}
+
+async function findAccess(
+  context: IchorContext,
+  repository: RepositoryUrl,
+  prompts: Prompts | undefined,
+): Promise<GitAccess> {
+  if (repository.protocol === 'ssh') return { kind: 'ssh', hostKeys: await scanHostKeys(context, repository) };
+  if (prompts === undefined)
+    throw wrong(
+      `Flux may need a token to read ${repository.url}`,
+      'Add --token-file FILE, or --token-file - for standard input. If anybody may read the repository, add --public.',
+    );
+  const question = 'Token with which Flux may read the repository; or Enter if it is public';
+  const token = await prompts.text(question, '', { isSecret: true });
+  return token === '' ? { kind: 'public' } : tokenAccess(context, token);
+}
+
+function tokenAccess({ redactor }: IchorContext, text: string): GitAccess {
+  const token = text.trim();
+  if (token === '' || token.includes('\n')) throw wrong('the token must be one line, and not empty');
+  redactor.add([token]);
+  return { kind: 'token', token };
+}
+
+/** The pool of a new cluster with Cilium. There is no proposal, since no probe shows where the DHCP pool lies. */
+export async function choosePool(
+  range: string | undefined,
+  space: AddressSpace,
+  prompts: Prompts | undefined,
+): Promise<AddressPool | undefined> {
+  const problemOf = async (text: string): Promise<string | undefined> =>
+    text === NONE ? undefined : poolProblem(poolOf(text), space);
+  const question = `Addresses for load balancers as FIRST-LAST, outside your DHCP pool; or "${NONE}" for a NodePort`;
+  const answer = prompts === undefined ? (range ?? NONE) : await ask(prompts, question, range ?? NONE, problemOf);
+  const problem = prompts === undefined ? await problemOf(answer) : undefined;
+  if (problem !== undefined)
+    throw wrong(
+      `--load-balancer-range ${answer} cannot be used: ${problem}`,
+      `Write FIRST-LAST, with free addresses of ${space.subnet} outside your DHCP pool.`,
+    );
+  return answer === NONE ? undefined : poolOf(answer);
+}
