@@ -6,6 +6,7 @@ import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { APP_IMAGE } from '../../../src/app/first-repository/manifests.ts';
 import { installCondaPackage } from '../../support/conda.ts';
 import { buildReal, cacheDirectory } from '../../support/real.ts';
 import { cachedPart, debianFiles, writeFiles, type Files } from './parts.ts';
@@ -51,6 +52,7 @@ export async function imagesFor(talos: TalosVersion): Promise<readonly Image[]> 
   return [
     image('pause:3.10.1', '/pause', layerOf({ pause: own })),
     image('library/busybox:latest', '/usr/bin/env', base),
+    image(APP_IMAGE.replace('docker.io/', ''), '/usr/bin/env', base),
     image(`etcd:${tags.etcd}`, '/usr/local/bin/etcd', layerOf({ 'usr/local/bin/etcd': etcd })),
     image(`siderolabs/flannel:${tags.flannel}`, '/opt/bin/flanneld', base, layerOf({ 'opt/bin/flanneld': own })),
     image(

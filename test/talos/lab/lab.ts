@@ -48,6 +48,11 @@ export class Lab {
     this.application.allow('outage');
   }
 
+  /** Commands run in it. */
+  get folder(): string {
+    return this.#backend.folder;
+  }
+
   /** A copy of what cluster.yaml says now. */
   get file(): ClusterFile {
     return parse(readFileSync(join(this.#backend.folder, 'cluster.yaml'), 'utf8'));

@@ -7,6 +7,7 @@ import { cniMigration } from './cni-migration.ts';
 import { deployment } from './deployment.ts';
 import { doctorFirstDay, doctorNetwork, doctorSettings } from './doctor.ts';
 import { doctorLayer } from './doctor-layer.ts';
+import { firstRepository } from './first-repository.ts';
 import { flannel, helmPod, lateFlannel } from './flannel.ts';
 import { fluxBringUp, fluxCredentials, fluxRebuild } from './flux.ts';
 import { badApiServerArgument, badKubeletArgument, badMirror, fullEtcd, refusedApiServerArgument } from './mistakes.ts';
@@ -132,6 +133,7 @@ export const SCENARIOS: readonly Scenario[] = [
   helmPod,
   cniMigration,
   bootstrapChain,
+  firstRepository,
 
   vmInstall,
   vmUpgrade,

@@ -1,0 +1,117 @@
+/** A newcomer's way from an empty folder to a page that opens: `init`, Git's commands as it prints them, and `apply`. */
+import { execFile } from 'node:child_process';
+import { once } from 'node:events';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { expect, onTestFinished } from 'vitest';
+import { parse, stringify } from 'yaml';
+import { PAGE_FILE } from '../../../src/app/first-repository/manifests.ts';
+import { decryptSops } from '../../../src/secrets/sops/file.ts';
+import { createGitServer } from '../../support/git-server.ts';
+import { addressOf, SITE, type ClusterFile } from '../cluster/site.ts';
+import { fluxManifest } from '../controllers/images.ts';
+import type { Lab } from '../lab/lab.ts';
+import type { Scenario } from '../lab/scenario.ts';
+
+const TOKEN = 'token-of-the-first-repository';
+const FILE = 'ops/cluster.yaml';
+const APPLY = `apply --yes --file ${FILE} --output text`;
+
+export const firstRepository: Scenario = {
+  name: 'first-repository',
+  title: 'init writes a repository, apply ends with the URL of its application, and a push changes the page',
+  on: { controlPlanes: 1, workers: 0, hasControllers: true, isBlank: true },
+  // Its files are not those that the next scenario expects.
+  rearranges: true,
+  async run(lab) {
+    const site = lab.file;
+    const shell = await emptyRepository(lab);
+
+    const { text } = await lab.ichor(
+      `init --discover --subnet ${SITE.subnet} --yes --machines 1 --name lab --kubernetes ${site.kubernetes} --repo ${SITE.git}/first --token-file git.token ${FILE}`,
+    );
+    await addLabSettings(lab, site);
+    await shell(...(text.match(/(?<=^ {2})git .*/gm) ?? []));
+    await informWitness(lab);
+    const applied = await lab.ichor(APPLY);
+
+    expect(`${text}${applied.text}`).not.toMatch(new RegExp(`${TOKEN}|AGE-SECRET-KEY|gitops-not-pushed`));
+    await shell(
+      'git -C git/first cat-file -e main:secrets.sops.yaml',
+      `! git -C git/first grep -q -e ${TOKEN} -e AGE-SECRET-KEY main`,
+    );
+    const ending = lab.isReal ? applied.text : await deployInPlaceOfFlux(lab, applied.text);
+    const url = /^Open hello: (\S+)$/m.exec(ending)?.[1];
+    expect(url, ending.slice(-1_000)).toBe(`http://${addressOf('cp-1')}:30080/`);
+    if (!lab.isReal) return;
+    const page = (): Promise<string> => lab.real.output('curl', '-fsS', '--noproxy', '*', '--max-time', '5', url ?? '');
+    // kube-proxy needs a moment after the pod is ready.
+    await lab.eventually(async () => expect(await page()).toContain('Hello from lab'), 10_000);
+
+    lab.writeFile(`ops/${PAGE_FILE}`, 'Changed by a push\n');
+    await shell('git -C ops commit -m "Change the page" kubernetes', 'git -C ops push');
+    await lab.eventually(async () => expect(await page()).toContain('Changed by a push'), 180_000);
+  },
+};
+
+/** Makes the empty folder `ops`, and the empty repository `first` on the Git server. Returns a shell that may push to it. */
+async function emptyRepository(lab: Lab): Promise<(...lines: readonly string[]) => Promise<unknown>> {
+  lab.removeFiles('cluster.yaml', 'secrets.yaml', ...(lab.isReal ? ['talosconfig', 'kubeconfig'] : []));
+  lab.writeFile('git.token', `${TOKEN}\n`);
+  lab.writeFile('git/login', `git:${TOKEN}`);
+  const server = lab.isReal ? `${SITE.registry.address}:${new URL(SITE.git).port}` : await serveGit(lab);
+  // Only the nodes resolve the server's name.
+  lab.writeFile(
+    'home/.gitconfig',
+    `[user]\nname = Test\nemail = test@example.org\n[url "http://git:${TOKEN}@${server}/"]\ninsteadOf = ${SITE.git}/\n`,
+  );
+  const env = { PATH: process.env['PATH'], HOME: join(lab.folder, 'home') };
+  const shell = (...lines: readonly string[]): Promise<unknown> => {
+    const args = ['-ec', lines.join('\n')];
+    return lab.isReal ? lab.real.output('sh', ...args) : promisify(execFile)('sh', args, { cwd: lab.folder, env });
+  };
+  await shell('mkdir ops', 'git init --bare -b main git/first', 'git -C git/first config http.receivepack true');
+  return shell;
+}
+
+async function serveGit(lab: Lab): Promise<string> {
+  const server = createGitServer(join(lab.folder, 'git'), () => lab.readFile('git/login')).listen(0, '127.0.0.1');
+  onTestFinished(() => void server.close());
+  await once(server, 'listening');
+  const address = server.address();
+  return `127.0.0.1:${typeof address === 'object' ? address?.port : ''}`;
+}
+
+/** This network has no way out, so the file gets its mirror, its images and a local manifest of Flux. */
+async function addLabSettings(lab: Lab, { patches, podImages }: ClusterFile): Promise<void> {
+  const file = { ...parse(lab.readFile(FILE)), patches, podImages };
+  if (lab.isReal) {
+    lab.writeFile('ops/flux.yaml', await fluxManifest());
+    file.gitops.flux = { ...file.gitops.flux, version: undefined, manifests: ['flux.yaml'] };
+  }
+  lab.writeFile(FILE, stringify(file));
+}
+
+/** The witness and the closing checks read cluster.yaml and secrets.yaml in the lab's own folder. */
+async function informWitness(lab: Lab): Promise<void> {
+  const keys = lab.readFile('home/.config/sops/age/keys.txt').match(/^AGE-SECRET-KEY-\S+/gm) ?? [];
+  const bundle = await decryptSops(lab.readFile('ops/secrets.sops.yaml'), 'the bundle', { keys, looked: [] });
+  lab.writeFile('secrets.yaml', bundle);
+  const file = parse(lab.readFile(FILE).replaceAll(/\bflux\.(sops\.)?yaml/g, 'ops/$&'));
+  lab.write({ ...file, secrets: 'secrets.yaml', gitops: { flux: { ...file.gitops.flux, checkout: 'ops' } } });
+  await lab.renewCredentials();
+}
+
+/** The simulated Flux reads nothing from Git, and the run says so. Returns the ending of the next run. */
+async function deployInPlaceOfFlux(lab: Lab, ending: string): Promise<string> {
+  expect(ending).toContain('hello does not answer yet: a simulated cluster deploys nothing from Git');
+  const paths = {
+    namespace: '/api/v1/namespaces/hello',
+    deployment: '/apis/apps/v1/namespaces/hello/deployments/hello',
+    service: '/api/v1/namespaces/hello/services/hello',
+  };
+  for (const [name, path] of Object.entries(paths))
+    await lab.witness.put(path, parse(lab.readFile(`ops/kubernetes/apps/hello/${name}.yaml`)));
+  await lab.wait(60_000);
+  return (await lab.ichor(APPLY)).text;
+}
