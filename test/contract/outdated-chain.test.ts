@@ -4,7 +4,7 @@ import { readCheckout } from '../../src/addons/git/repository.ts';
 import { findMissingChainItems } from '../../src/app/diagnosis/chain-items.ts';
 import { gitHistories } from '../../src/app/project/git-history.ts';
 import { addonSources } from '../../src/app/runs/addon-sources.ts';
-import { chartRows } from '../../src/app/views/plan-outcomes.ts';
+import { outcomeRows, chartRows } from '../../src/app/views/plan-outcomes.ts';
 import { shortCommit } from '../../src/base/git-history.ts';
 import { merge } from '../../src/base/merge.ts';
 import { encodeHelmRelease, readHelmHistory } from '../../src/kubernetes/helm-releases.ts';
@@ -61,6 +61,14 @@ test('the plan of a bring-up shows each version and its origin', async () => {
     'from the cluster file: cache 2.0.1',
   ]);
   expect(shownCharts(withoutGit, await withoutGit.plan())).toEqual([expect.stringMatching(/^from the folder \.\/: /)]);
+});
+
+test('the plan of a bring-up says what the namespaces and the sync are for', async () => {
+  const world = await inClone(laptop);
+  await world.clock.advance(180_000);
+  const rows = outcomeRows({ ...(await world.plan()), cluster: world.cluster });
+
+  expect(rows.map(({ text }) => text).join('\n')).toMatch(/create the namespaces, .*, connect Flux to Git/);
 });
 
 test('a fetch tells its commit', async () => {

@@ -183,6 +183,7 @@ function installStep(
       ...(isUnseen && { isUnseen }),
       ...optional('needsNoNetwork', recipe.needsNoNetwork),
       ...(runsNoPods(recipe) && { runsNoPods: true }),
+      ...(recipe.onlySyncs && { connects: recipe.product === 'flux' ? 'Flux' : 'Argo CD' }),
       ...(precedesItsNeeds(recipe, wanted, observation) && { awaitsOnlyAgent: true }),
       ...(draft.input.cluster.nodes.some(({ name }) => isHeldBack(draft, recipe.name, name)) && { isHeldBack: true }),
       ...(isAlreadyApplied && { isApplied: true }),

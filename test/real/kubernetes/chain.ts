@@ -59,7 +59,7 @@ export async function expectChainLife(session: KubernetesSession, helm: Helm): P
   // The release takes over the CRD that `crds` has applied from the same chart.
   const first = await operator({ secrets: ['old.yaml'] });
   await first.apply({ count: 4 });
-  expect(await first.plan()).toEqual(['install the sync of Flux']);
+  expect(await first.plan()).toEqual(['connect Flux to Git']);
 
   const edited = await operator({ secrets: ['new.yaml'], namespaces: [{ name: namespace, labels: { a: 'b' } }] });
   await edited.apply({ count: 2 });

@@ -54,6 +54,8 @@ export type InstallStep = ClusterStep<
     next: string;
     needsNoNetwork?: true;
     runsNoPods?: true;
+    /** The GitOps tool that another step installs, and that this one only gives its repository. */
+    connects?: string;
     /** The feature cannot work until a node gets its held-back config. */
     isHeldBack?: true;
     /** Nothing was left to apply at planning time, so the step only waits. */
@@ -128,7 +130,10 @@ export const installAddon = defineStep<InstallStep>({
   action: { admit, run },
 });
 
-function actionText({ title, isUpdate, from, to }: InstallStep['args']): string {
+function actionText({ addon, title, isUpdate, from, to, connects }: InstallStep['args']): string {
+  if (addon === 'namespaces') return `${isUpdate === true ? 'update' : 'create'} the namespaces`;
+  if (connects !== undefined)
+    return isUpdate === true ? `update how ${connects} syncs from Git` : `connect ${connects} to Git`;
   return `${isUpdate === true ? 'update' : 'install'} ${title}${from === undefined ? '' : ` ${from} → ${to}`}`;
 }
 
