@@ -94,7 +94,8 @@ function erasedRows(input: PlanViewInput): readonly RiskRow[] {
     const names = alike.map(({ node }) => node);
     const consents = alike.flatMap((loss) => loss.consents);
     const missing = consents.filter((consent) => !isConsentGiven(consent));
-    const note = missing.length > 0 ? confirmFlagFor(missing) : consents.length > 0 ? 'confirmed' : undefined;
+    const flag = isAsked(input, missing) ? undefined : confirmFlagFor(missing);
+    const note = missing.length > 0 ? flag : consents.length > 0 ? 'confirmed' : undefined;
     return alike[0].text
       .split('\n')
       .map((text, index) => (index === 0 ? { label: namesIn(input, names), text, note } : { label: '', text }));
@@ -120,6 +121,10 @@ function erasuresWithoutStep(input: PlanViewInput): readonly PlannedConsent[] {
   return consents.filter(
     (one) => one.action === 'erase' && one.need === 'required' && erasedBy(one) !== undefined && !listed.has(one),
   );
+}
+
+function isAsked({ willAsk }: PlanViewInput, consents: readonly PlannedConsent[]): boolean {
+  return willAsk === true && consents.every((one) => one.need !== 'override' && !isConsentGiven(one));
 }
 
 function isConsentGiven({ givenAs }: PlannedConsent): boolean {
@@ -154,7 +159,12 @@ function consentRows(input: PlanViewInput, areGiven: boolean): readonly RiskRow[
   const others = shown.filter((one) => one.need !== 'optional' && !erasures.has(one));
   const lossOf = ({ loss, node }: PlannedConsent): string => (node === undefined ? loss : loss.replace(node, 'NODES'));
   return [...groupBy(others, lossOf)].map(([text, alike]) => ({
-    label: confirmFlagFor(alike),
+    label: isAsked(input, alike)
+      ? namesIn(
+          input,
+          alike.map(({ node = 'cluster' }) => node),
+        )
+      : confirmFlagFor(alike),
     text: withNodes(
       input,
       alike.map(({ node }) => ({ text, node })),

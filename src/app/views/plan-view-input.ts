@@ -13,6 +13,8 @@ export interface PlanViewInput {
   readonly observation: Observation;
   /** The consents that are given. */
   readonly confirmed?: ReadonlySet<string>;
+  /** The reader is about to be asked for the missing consents, and so is not shown their `--confirm` flags. */
+  readonly willAsk?: boolean;
   /** The operation's headline, which overrides the derived one. */
   readonly goal?: string | undefined;
   /** An explanatory note from the operation. */

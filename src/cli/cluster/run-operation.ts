@@ -1,15 +1,18 @@
 /** Runs an operation from the CLI: shows the plan, asks for approval, displays progress and prints the result. */
 import { selectNodes } from '../../app/project/cluster-file.ts';
 import { operate, preview, type OperateRequest, type ClusterTarget } from '../../app/runs/operate.ts';
+import { nodeNames } from '../../base/node-names.ts';
+import { plural } from '../../base/plural.ts';
 import { optional } from '../../base/record.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import {
-  consentToken,
+  isFirstInstall,
   isStopped,
   lossSentences,
   type Consent,
   type NodeDrill,
   type Operation,
+  type Plan,
   type RunResult,
 } from '../../lifecycle/core/index.ts';
 import type { Cluster } from '../../spec/model.ts';
@@ -125,28 +128,35 @@ function createPrompts(
     const release = view.hold();
     return question().finally(release);
   };
-  // Typing the cluster's name approves the plan that was shown last.
-  let isNameTyped = false;
+  const isAsking = !flags.yes && canAsk(context);
+  // The run asks nothing about a saved plan.
+  const willAsk = isAsking && options.request?.expected === undefined;
+  let lastPlan: Plan | undefined;
+  // Typing the cluster's name, or agreeing to create it, approves the plan that was shown last.
+  let isAnswered = false;
   const onPlan: OperateRequest['onPlan'] = (plan, note, observation) => {
-    isNameTyped = false;
+    [lastPlan, isAnswered] = [plan, false];
     if (flags.output !== 'text') return;
     const release = view.hold();
-    show({ ...options.planContext, plan, note, observation });
+    show({ ...options.planContext, plan, note, observation, willAsk });
     release();
   };
   // A plan passed with `--plan` counts as approved.
   const isApproved = flags.yes || options.request?.expected !== undefined;
-  const approve = async (): Promise<boolean> => isNameTyped || withViewPaused(() => askToRun(context, withoutTerminal));
+  const approve = async (): Promise<boolean> => isAnswered || withViewPaused(() => askToRun(context, withoutTerminal));
   const approval = isApproved ? { onPlan } : { onPlan, approve };
-  if (flags.yes || !canAsk(context)) return approval;
+  if (!isAsking) return approval;
   return {
     ...approval,
     ask: createYesNoPrompt(context),
     askConsent: (consents) =>
       withViewPaused(async () => {
-        if (consents.some(({ coveredBy }) => coveredBy === undefined)) return askConsent(context, consents);
-        isNameTyped = await askForName(context, options.planContext.cluster.name, consents);
-        return isNameTyped;
+        if (consents.every(({ coveredBy }) => coveredBy !== undefined))
+          isAnswered = await askForName(context, options.planContext.cluster.name, consents);
+        else if (consents.every((one) => lastPlan !== undefined && isFirstInstall(lastPlan, one)))
+          isAnswered = await askConsent(context, consents, installQuestion(consents));
+        else return askConsent(context, consents);
+        return isAnswered;
       }),
     askToWait: (reasons, signal) =>
       withViewPaused(() => {
@@ -156,10 +166,16 @@ function createPrompts(
   };
 }
 
-function askConsent(context: IchorContext, consents: readonly Consent[]): Promise<boolean> {
+function askConsent(context: IchorContext, consents: readonly Consent[], question?: string): Promise<boolean> {
   for (const loss of lossSentences(consents)) say(context, `${loss}.`);
   for (const text of new Set(consents.flatMap(({ hint }) => hint ?? []))) say(context, text);
-  return askYesOrNo(context, `Allow ${[...new Set(consents.map(consentToken))].join(', ')}?`);
+  const isData = consents.every(({ erases }) => erases !== undefined);
+  return askYesOrNo(context, question ?? (isData ? 'Erase this data?' : 'Allow this?'));
+}
+
+function installQuestion(consents: readonly Consent[]): string {
+  const nodes = [...new Set(consents.flatMap(({ node }) => node ?? []))];
+  return `Erase the install ${plural(consents.length, 'disk', 'disks')} of ${nodeNames(nodes)} and create the cluster?`;
 }
 
 async function askForName(context: IchorContext, cluster: string, consents: readonly Consent[]): Promise<boolean> {

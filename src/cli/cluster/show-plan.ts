@@ -1,4 +1,5 @@
 /** Prints a plan for a person, with its findings above it. */
+import { withoutAskedFlags } from '../../app/views/asked-consents.ts';
 import { GivenConsents, refusalOf, type Plan, type RunResult } from '../../lifecycle/core/index.ts';
 import type { IchorContext, OutputStream } from '../context.ts';
 import { columnsOf, stdoutColours, say, stderrColours } from '../output.ts';
@@ -82,7 +83,8 @@ export function withoutPrintedRefusal(result: RunResult): RunResult {
 /** Returns a function that prints a plan, unless it is identical to the previous one. */
 export function createPlanPrinter(context: IchorContext, flags: PlanViewFlags): (shown: ShownPlan) => void {
   let last: string | undefined;
-  return (shown) => {
+  return (given) => {
+    const shown = given.willAsk === true ? { ...given, plan: withoutAskedFlags(given.plan) } : given;
     const text = planText(context, context.process.stderr, flags, shown);
     if (text === last) return;
     printPlanFindings(context, shown);

@@ -22,6 +22,7 @@ export {
   type PlannedConsent,
 } from './consent/consent.ts';
 export { GivenConsents } from './consent/given-consents.ts';
+export { isFirstInstall } from './consent/install-disks.ts';
 export type { EventBody, EventSink, NodeDrill, RunEvent, RunExit } from './engine/event.ts';
 export { bundleRefusal, outdatedBundle, unfinishedRotation } from './plan/bundle.ts';
 export { isDisruption, countsTowardDisruptionLimit } from './plan/invariants.ts';

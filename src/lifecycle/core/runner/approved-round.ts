@@ -1,7 +1,9 @@
 /** Gets one round of a run ready: its plan, the consents, the approval and the Lease. */
 import { BusyError, IchorError } from '../../../base/errors.ts';
+import { groupBy } from '../../../base/node-names.ts';
 import { optional } from '../../../base/record.ts';
 import { consentToken, type Consent } from '../consent/consent.ts';
+import { isFirstInstall } from '../consent/install-disks.ts';
 import { firstRefusal } from '../plan/invariants.ts';
 import { whyPlanIsStale, withoutSteps, type Plan } from '../plan/plan.ts';
 import { refusalOf } from '../plan/refusal.ts';
@@ -94,7 +96,7 @@ function missingConsentGroups(
     (one) =>
       one.need === need && !parts.consents.words.has(consentToken(one)) && !promptedConsents.has(consentToken(one)),
   );
-  return [...new Set(open.map(keyOf))].map((key) => open.filter((one) => keyOf(one) === key));
+  return [...groupBy(open, keyOf).values()];
 }
 
 async function promptForConsents(session: Session, consents: readonly Consent[]): Promise<boolean> {
@@ -185,8 +187,10 @@ function reviewedSteps(session: Session, { plan: { steps }, input }: Reading, fr
 
 /** Prompts for missing consents only if nothing else would refuse the plan. */
 async function refuseViolations(session: Session, reading: Reading, steps: readonly Step[]): Promise<void> {
+  const keyOf = (one: Consent): string =>
+    one.coveredBy ?? (isFirstInstall(reading.plan, one) ? 'install disks' : one.loss);
   if (violationsIn(reading, steps).every(({ consent }) => consent !== undefined))
-    for (const group of missingConsentGroups(session, reading, 'required', ({ coveredBy, loss }) => coveredBy ?? loss))
+    for (const group of missingConsentGroups(session, reading, 'required', keyOf))
       if (!(await promptForConsents(session, group))) break;
   const refusal = firstRefusal(violationsIn(reading, steps));
   if (refusal !== undefined) throw new IchorError('refused', refusal.message, optional('hint', refusal.hint));
