@@ -2,6 +2,7 @@
  * Renders machine configs without secrets. Rules, checks and commands use them to get a setting's effective value, wherever it was set. Each
  * node's config is cached per cluster.
  */
+import { IchorError } from '../base/errors.ts';
 import { isBeyondTables } from '../catalog/versions.ts';
 import { clusterDnsOf, type ClusterDns } from '../spec/cluster-dns.ts';
 import type { Finding } from '../spec/finding.ts';
@@ -11,6 +12,7 @@ import { controlPlanes, type Cluster, type NodeSpec } from '../spec/model.ts';
 import { samplesFor } from '../spec/node-features.ts';
 import type { EffectiveConfig } from '../talos/effective/effective-config.ts';
 import type { SecretsBundle } from '../talos/secrets-bundle.ts';
+import { traceToFeatures, type TracedValue } from './feature-values.ts';
 import { createRenderer, type Renderer } from './renderer.ts';
 import { representatives } from './representatives.ts';
 import type { NodeImage } from './settings/hardware.ts';
@@ -57,6 +59,18 @@ export function configOf(cluster: Cluster, node: NodeSpec): EffectiveConfig | un
   const { renderer, configs } = renderCacheFor(cluster);
   if (!configs.has(node.name)) configs.set(node.name, tryRender(renderer, node));
   return configs.get(node.name);
+}
+
+/** The values of the node's config, each with the feature that set it. Empty if the config cannot be rendered. */
+export function tracedValues(cluster: Cluster, node: NodeSpec): readonly TracedValue[] {
+  const { written } = renderCacheFor(cluster);
+  const input = { cluster: written, node, bundle: NO_SECRETS, features: samplesFor(written), image: plainImage(node) };
+  try {
+    return traceToFeatures(input);
+  } catch (reason) {
+    if (reason instanceof IchorError) return [];
+    throw reason;
+  }
 }
 
 export function configuredDns(cluster: Cluster): ClusterDns {

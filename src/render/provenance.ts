@@ -51,6 +51,8 @@ export interface Replay {
 interface Snapshot {
   readonly layer: ConfigLayer;
   readonly documents: readonly Document[];
+  /** The path in the cluster file that a setting is rendered from. */
+  readonly from?: readonly string[];
   /** Finds a value's source position. Set only for patch layers. */
   readonly placeOf?: ReturnType<typeof createPatchLocator>;
   readonly findValue?: ReturnType<typeof createValueLocator>;
@@ -87,7 +89,7 @@ export function replay(input: RenderInput): Replay {
   const recordLayer = (
     layer: ConfigLayer,
     documents: readonly ConfigDocument[],
-    locators: Pick<Snapshot, 'placeOf' | 'findValue'> = {},
+    locators: Pick<Snapshot, 'from' | 'placeOf' | 'findValue'> = {},
   ): void => {
     typed = documents;
     const plain = plainDocuments(finalEtcdForm(withoutRepeatedNames(documents), node.talos), patcher.context);
@@ -96,7 +98,7 @@ export function replay(input: RenderInput): Replay {
   recordLayer({ kind: 'talos', talos: node.talos }, typed);
   for (const setting of layers.settings) {
     const patch = patcher.load(renderFragments(setting.fragments));
-    recordLayer(specLayer(cluster, node, setting.from), patcher.apply(typed, patch).documents);
+    recordLayer(specLayer(cluster, node, setting.from), patcher.apply(typed, patch).documents, { from: setting.from });
   }
   const older = new OlderPatches(node.talos, patcher.context);
   for (const patch of layers.patches) {
@@ -160,7 +162,7 @@ function deletedDocuments(replayed: Replay): readonly FileSetting[] {
 }
 
 /** A document's name counts only if it has nothing else, as for a kernel module. */
-function settingLeaves(document: PlainValue): ReturnType<typeof leavesOf> {
+export function settingLeaves(document: PlainValue): ReturnType<typeof leavesOf> {
   const leaves = leavesOf(document).filter(({ keys: [key] }) => key !== 'apiVersion' && key !== 'kind');
   return leaves.length === 1 ? leaves : leaves.filter(({ keys: [key] }) => key !== 'name');
 }

@@ -48,13 +48,13 @@ test('the plan names the disk that it will format, and none that has its volume'
     `/dev/${world.simulation.view('cp').machine.definition.disks.find((disk) => disk.serial === serial)?.name}`;
 
   await world.clock.advance(120_000);
-  expect(await formats(world)).toEqual([`format ${path('D1')} for u-data`]);
+  expect(await formats(world)).toEqual([`format ${path('D1')} for volume data`]);
   await world.apply();
   const edited = variedFile(`cp: { volumes: { ${all} } }`, ofWorker(DATA));
   expect(await formats(await operatorWorld(edited, { inside: world }))).toEqual([
-    `format free space of ${path('D1')} for u-logs`,
-    `format ${path('D2')} for u-more`,
-    expect.stringMatching(/^format the disk that matches .*D1.* for u-data$/),
+    `format free space of ${path('D1')} for volume logs`,
+    `format ${path('D2')} for volume more`,
+    expect.stringMatching(/^format the disk that matches .*D1.* for volume data$/),
   ]);
 });
 

@@ -42,7 +42,7 @@ it('image and documents go in one apply, also when it is killed in between', asy
   const done = await apply().ended;
   const { calls } = await simulator.inspect();
 
-  expect(plan.stdout).toMatch(/add extension tailscale\n.*add the config for ExtensionServiceConfig\/tailscale\n/s);
+  expect(plan.stdout).toMatch(/set up tailscale: \d settings?; extension tailscale\n/);
   // That the running config names the old installer changes nothing that runs.
   expect(done.code, done.stderr).toBe(0);
   expect(done.stderr).toContain('ext-tailscale runs');

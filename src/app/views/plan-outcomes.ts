@@ -2,22 +2,18 @@
 import { groupBy, replaceNodeName } from '../../base/node-names.ts';
 import { counted } from '../../base/plural.ts';
 import { applyConfig, kubernetesApi } from '../../lifecycle/bring-up/index.ts';
-import { changeText, notInEffectText } from '../../lifecycle/config/index.ts';
 import {
   barringFindings,
   isStopped,
   outcomeOf,
-  sends,
   shownActions,
   countsTowardDisruptionLimit,
   traitsOf,
   type Outcome,
   type Step,
 } from '../../lifecycle/core/index.ts';
-import { nodeIn, valueOf } from '../../observe/facts/observation.ts';
-import { withContentShown, type ConfigDifference } from '../../observe/machine-config/diff.ts';
-import { SECRET } from '../../observe/machine-config/redact.ts';
 import type { Finding } from '../../spec/finding.ts';
+import { settingLines, settingsOf } from './plan-settings.ts';
 import { namesIn, withNodes, type PlanViewInput } from './plan-view-input.ts';
 
 type Change = NonNullable<Outcome['change']>;
@@ -44,17 +40,21 @@ export function planHeadline(input: PlanViewInput): string {
   if (plan.steps.some((step) => traitsOf(step).startsEtcd === 'empty'))
     return `${applyConfig.among(plan.steps).some(({ args }) => args.mayRun) ? 'wait for the nodes and, only if they are blank, ' : ''}create the cluster (Talos ${cluster.talos}, Kubernetes ${cluster.kubernetes})`;
   const removed = new Set(plan.steps.flatMap((step) => (outcomeOf(step).change === 'remove' ? (step.node ?? []) : [])));
-  const goals = plan.steps.flatMap((step) => {
-    const { goal } = outcomeOf(step);
-    if (goal === undefined) return [];
-    return { text: removed.has(step.node ?? '') ? goal.replace(/^add /, 'replace ') : goal, node: step.node };
+  const changes = plan.steps.map((step) => ({ ...outcomeOf(step), node: step.node, own: settingsOf(input, step) }));
+  const features = new Set(changes.flatMap(({ own }) => own.flatMap(({ feature }) => feature ?? [])));
+  const goals = changes.flatMap(({ goal, isGoalOfSettings, node, own }) => {
+    const isOfFeatures = isGoalOfSettings && own.length > 0 && own.every(({ feature }) => feature !== undefined);
+    if (goal === undefined || isOfFeatures || features.has(goal.replace(/^install /, ''))) return [];
+    return { text: removed.has(node ?? '') ? goal.replace(/^add /, 'replace ') : goal, node };
   });
-  // Do not count settings that a goal already covers, such as an image's extensions.
-  const outcomes = plan.steps.map(outcomeOf);
-  const covered = new Set(outcomes.flatMap(({ goal, settings: own = [] }) => (goal === undefined ? [] : own)));
-  const settings = new Set(outcomes.flatMap(({ settings: own = [] }) => own).filter((text) => !covered.has(text)));
+  // Do not count settings that a goal or a feature already covers, such as an image's extensions.
+  const textsOf = ({ own }: (typeof changes)[number]): readonly string[] =>
+    own.flatMap(({ declared, feature }) => (feature === undefined ? declared : []));
+  const covered = new Set(changes.filter(({ goal }) => goal !== undefined).flatMap(textsOf));
+  const settings = new Set(changes.flatMap(textsOf).filter((text) => !covered.has(text)));
   const parts = [
     ...withNodes(input, goals),
+    ...(features.size > 0 ? [`set up ${[...features].join(', ').replace(/, (?=[^,]*$)/, ' and ')}`] : []),
     ...(settings.size > 0 ? [`change ${counted(settings.size, 'setting')}`] : []),
   ];
   const all = parts.length > 0 ? parts : [...new Set(plan.steps.flatMap(shownActions))];
@@ -70,7 +70,16 @@ export function outcomeRows(input: PlanViewInput): readonly OutcomeRow[] {
     ...clusterRows(input),
     ...chartRows(input),
   ];
-  return rows.length > 0 ? [...rows, ...resumedBringUpRows(input)] : waitRows(input);
+  return rows.length > 0 ? withNamesOnce([...rows, ...resumedBringUpRows(input)]) : waitRows(input);
+}
+
+/** A row continues the one above if it has the same mark and names. */
+function withNamesOnce(rows: readonly OutcomeRow[]): readonly OutcomeRow[] {
+  return rows.map((row, index) => {
+    const { change, ...rest } = row;
+    const above = rows[index - 1];
+    return above?.names === row.names && above.change === change ? { ...rest, names: '' } : row;
+  });
 }
 
 /** The waits are most of a bring-up that is resumed after the bootstrap. */
@@ -84,26 +93,26 @@ function nodeRows(input: PlanViewInput, hasDetails: boolean): readonly OutcomeRo
   const own = plan.steps.filter((step) => !isOfCluster(step) && outcomeOf(step).does.length > 0);
   const nodeOutcomes = [...groupBy(own, ({ node = '' }) => node)].map(([node, steps]) => {
     const role = cluster.nodes.find(({ name }) => name === node)?.role;
-    const hasTurn = steps.some((step) => countsTowardDisruptionLimit(step, observation));
+    const down = steps.find((step) => countsTowardDisruptionLimit(step, observation));
     const atOnce = role === 'worker' ? Math.max(1, cluster.limits.maxUnavailable) : 1;
     // Control planes and workers are rolled separately.
-    return { node, ...mergeOutcomes(steps, hasDetails), turn: hasTurn ? { role, atOnce } : undefined };
+    const turn = down && { role, atOnce };
+    return { node, ...mergeOutcomes(input, steps, hasDetails), turn, order: down ? own.indexOf(down) : 0 };
   });
-  return [...groupBy(nodeOutcomes, ({ change, text, turn }) => JSON.stringify([change, text, turn])).values()].map(
-    (alike) => {
-      const [{ change, text, turn }] = alike;
-      const names = alike.map(({ node }) => node);
-      const isInTurns = turn !== undefined && names.length > turn.atOnce;
-      const note = isInTurns ? `${turn.atOnce === 1 ? 'one' : turn.atOnce} at a time` : undefined;
-      return { change, names: namesIn(input, names), text, note };
-    },
-  );
+  const shown = nodeOutcomes.filter(({ text }) => text !== '');
+  return [...groupBy(shown, ({ change, text, turn }) => JSON.stringify([change, text, turn])).values()].map((alike) => {
+    const [{ change, text, turn }] = alike;
+    const names = alike.toSorted((left, right) => left.order - right.order).map(({ node }) => node);
+    const isInTurns = turn !== undefined && names.length > turn.atOnce;
+    const note = isInTurns ? `${turn.atOnce === 1 ? 'one' : turn.atOnce} at a time` : undefined;
+    return { change, names: namesIn(input, names), text, note };
+  });
 }
 
 function clusterRows(input: PlanViewInput): readonly OutcomeRow[] {
   const steps = input.plan.steps.filter((step) => isOfCluster(step) && outcomeOf(step).does.length > 0);
   return [...groupBy(steps, (step) => outcomeOf(step).change === 'remove').values()]
-    .map((alike) => mergeOutcomes(alike, true))
+    .map((alike) => mergeOutcomes(input, alike, true))
     .map(({ change, text }) => ({ change, names: 'cluster', text }));
 }
 
@@ -136,10 +145,11 @@ function isOfCluster(step: Step): boolean {
 
 /** Merges the steps' outcomes. Identical texts, as for control plane components, appear once. */
 function mergeOutcomes(
+  input: PlanViewInput,
   steps: readonly Step[],
   hasDetails: boolean,
 ): { readonly change: Change; readonly text: string } {
-  const outcomes = steps.map((step) => ({ ...outcomeOf(step), does: shownActions(step) }));
+  const outcomes = withDocumentsOnce(input, steps);
   const texts = outcomes.map(
     ({ does, detail }) => `${does.join(', ')}${hasDetails && detail !== undefined ? ` (${detail})` : ''}`,
   );
@@ -149,64 +159,42 @@ function mergeOutcomes(
   };
 }
 
+/**
+ * The steps' outcomes, with one phrase for each config document: the last and most specific, in the place of the first. A document that a
+ * feature's line stands for needs none.
+ */
+function withDocumentsOnce(input: PlanViewInput, steps: readonly Step[]): readonly ReturnType<typeof outcomeOf>[] {
+  const about = steps.map((step) => Object.values(outcomeOf(step).documents ?? {}));
+  const outcomes = steps.map((step, index) => {
+    const outcome = outcomeOf(step);
+    const own = about[index] ?? [];
+    const ofFeatures = own.length === 0 ? [] : settingsOf(input, step).map(({ declared }) => declared);
+    const said = new Set([...about.slice(index + 1).flat(), ...ofFeatures]);
+    const does = shownActions(step).filter((phrase) => !said.has(outcome.documents?.[phrase] ?? ''));
+    const first = about.findIndex((documents) => documents.some((document) => own.includes(document)));
+    return { ...outcome, does, place: first < 0 ? index : first };
+  });
+  return outcomes.filter(({ does }) => does.length > 0).toSorted((left, right) => left.place - right.place);
+}
+
 function settingRows(input: PlanViewInput): readonly OutcomeRow[] {
-  const all = input.plan.steps.flatMap((step) => settingsOf(input, step));
-  const settings = [...groupBy(all, ({ text, note }) => `${text}\n${note}`).values()].map((alike) => ({
+  const all = [...groupBy(settingLines(input), ({ text, note }) => `${text}\n${note}`).values()].map((alike) => ({
     ...alike[0],
     names: namesIn(
       input,
       alike.map(({ node }) => node),
     ),
   }));
-  const rows = [...groupBy(settings, ({ names }) => names)].flatMap(([names, own]) =>
-    own.map(({ text, note }, index): OutcomeRow =>
-      index === 0 ? { change: 'change', names, text, note } : { names: '', text, note },
-    ),
-  );
-  if (input.isVerbose === true || rows.length <= MAX_SETTINGS + 1) return rows;
-  const rest = `and ${rows.length - MAX_SETTINGS} more settings (--verbose shows them)`;
-  return [...rows.slice(0, MAX_SETTINGS), { names: '', text: rest, isAside: true }];
-}
-
-interface Setting {
-  readonly node: string;
-  readonly text: string;
-  readonly note: string | undefined;
-}
-
-/** Lists the settings that a step changes. The step has only the new value, so the old value and the effect come from the observation. */
-function settingsOf({ observation }: PlanViewInput, step: Step): readonly Setting[] {
-  const seen = nodeIn(observation, step.node ?? '');
-  const sent = ((seen && valueOf(seen.facts.config))?.differences ?? []).filter((one) => sends(step, one));
-  return (outcomeOf(step).settings ?? []).map((text) => {
-    const difference = sent.find((one) => text === changeText(one) || text.startsWith(`${changeText(one)} (`));
-    return {
-      node: step.node ?? 'cluster',
-      text: difference === undefined ? text : settingText(difference),
-      note: difference && effectOf(difference),
-    };
-  });
-}
-
-export function settingText(difference: ConfigDifference): string {
-  const { document, path, change, from, to } = withContentShown(difference);
-  if (document === 'running') return notInEffectText(difference);
-  const name = [document === 'v1alpha1' ? '' : document, path].filter((part) => part !== '').join(' ');
-  const shown = (value: string | undefined): string => (value === undefined || value === SECRET ? '' : `: ${value}`);
-  if (change === 'removed') return `remove ${name}${shown(from)}`;
-  if (change === 'added') return `add ${name}${to === SECRET ? ' (value not shown)' : shown(to)}`;
-  const isShown = [from, to].every((value) => value !== undefined && value !== SECRET);
-  return isShown ? `${name}: ${from} -> ${to}` : `change ${name} (value not shown)`;
-}
-
-export function effectOf({ effect }: ConfigDifference): string | undefined {
-  const notes: Readonly<Record<string, string>> = {
-    live: 'no restart',
-    restart: 'needs a restart',
-    reboot: 'needs a reboot',
-    installer: 'at the next upgrade',
-  };
-  return notes[effect?.kind ?? ''];
+  const lines = [...groupBy(all, ({ names }) => names).values()].flat();
+  const beyond = lines.slice(MAX_SETTINGS).filter(({ isEssential }) => !isEssential);
+  const cut = new Set(input.isVerbose === true || beyond.length === 1 ? [] : beyond);
+  const rows = lines.filter((line) => !cut.has(line));
+  return [
+    ...rows.map(({ names, text, note }): OutcomeRow => ({ change: 'change', names, text, note })),
+    ...(cut.size === 0
+      ? []
+      : [{ names: '', text: `and ${cut.size} more settings (--verbose shows them)`, isAside: true } as const]),
+  ];
 }
 
 /** Finding rules that mean part of the cluster file is not in effect. The rules in `NOT_OBSERVED` mean that this could not be checked. */

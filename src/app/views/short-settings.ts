@@ -1,5 +1,6 @@
 /** Shortens the lists of settings in a run's lines, since its plan has shown them. */
 import { counted } from '../../base/plural.ts';
+import { needText } from '../../lifecycle/config/index.ts';
 import { outcomeOf, type Step } from '../../lifecycle/core/index.ts';
 
 const MAX_LIST_LENGTH = 100;
@@ -8,7 +9,8 @@ const MAX_LIST_LENGTH = 100;
 export function withShortSettings(text: string, step: Step | undefined): string {
   const settings = step === undefined || text.length <= MAX_LIST_LENGTH ? [] : (outcomeOf(step).settings ?? []);
   if (settings.length === 0) return text;
-  const one = settings
+  // A step's description names what an image needs without the words of its outcome.
+  const one = [...settings, ...settings.map((setting) => setting.replace(needText(''), ''))]
     .toSorted((left, right) => right.length - left.length)
     .map((setting) => setting.replaceAll(/[$()*+.?[\\\]^{|}]/g, String.raw`\$&`))
     .join('|');

@@ -1,6 +1,6 @@
 /** Formats the changes that a plan omits: remaining differences, steps that await a maintenance window, and settings that the file never had. */
 import { imageDifferences } from '../../app/views/images.ts';
-import { settingText } from '../../app/views/plan-outcomes.ts';
+import { settingText } from '../../app/views/plan-settings.ts';
 import { namesIn } from '../../app/views/plan-view-input.ts';
 import { withoutPrefix } from '../../app/views/progress.ts';
 import { groupBy } from '../../base/node-names.ts';

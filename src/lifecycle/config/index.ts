@@ -39,7 +39,7 @@ export {
   withPlannedChanges,
   type ChangeStep,
 } from './steps/change-config.ts';
-export { isImageRelated, neededNames, planImageMatches } from './steps/match-image.ts';
+export { isImageRelated, neededName, neededNames, needText, planImageMatches } from './steps/match-image.ts';
 export {
   admit,
   changesWithReboot,

@@ -10,7 +10,7 @@ import { mayContainSecrets } from '../../base/secret-guesses.ts';
 import { canonicalJson } from './digest.ts';
 import { parseConfig, withWantedEphemerals, type Documents } from './canonical.ts';
 import type { ChangeEffect } from '../../talos/change-effects.ts';
-import { mayShow, SECRET, shownContent } from './redact.ts';
+import { isClaimFlag, mayShow, SECRET, shownContent } from './redact.ts';
 
 /** One differing setting. Values that may be secret are replaced by `(secret)`. */
 export interface ConfigDifference {
@@ -20,7 +20,7 @@ export interface ConfigDifference {
   readonly change: 'added' | 'removed' | 'changed';
   readonly from?: string;
   readonly to?: string;
-  /** The lists and maps that `from` and `to` only summarise, and an added document, in full except for what may be secret. */
+  /** The lists and maps that `from` and `to` only summarise, an added document and a removed firewall rule, in full except for what may be secret. */
   readonly content?: { readonly from?: string; readonly to?: string };
   /** The difference has no effect on the running node. */
   readonly isInert?: true;
@@ -168,6 +168,9 @@ interface Configs {
   readonly ephemeral: readonly string[];
 }
 
+/** Only these documents show their content when they are removed. Another may hold a secret that left the file with it. */
+const FIREWALL = /^Network(Rule|DefaultAction)Config\b/;
+
 /** Returns the documents changed by the accepted differences. An undefined value means that the document is removed. */
 function walkConfigs({ running, wanted, ephemeral }: Configs, take: AcceptDifference): ReadonlyMap<string, unknown> {
   const before = withWantedEphemerals(parseConfig(running), { wanted, ephemeral });
@@ -176,10 +179,12 @@ function walkConfigs({ running, wanted, ephemeral }: Configs, take: AcceptDiffer
   for (const document of new Set([...before.keys(), ...after.keys()])) {
     const place = settingId(document, []);
     if (!after.has(document)) {
-      if (take({ document, path: '', change: 'removed', place })) changed.set(document, undefined);
+      const content = FIREWALL.test(document) && documentContent(before.get(document), 'from');
+      if (take({ document, path: '', change: 'removed', ...content, place })) changed.set(document, undefined);
     } else if (!before.has(document)) {
       const added = after.get(document);
-      if (take({ document, path: '', change: 'added', ...documentContent(added), place })) changed.set(document, added);
+      if (take({ document, path: '', change: 'added', ...documentContent(added, 'to'), place }))
+        changed.set(document, added);
     } else {
       const one = before.get(document);
       const next = walk({ document, path: [], keys: [], steps: [] }, [one, after.get(document)], take);
@@ -310,16 +315,17 @@ function difference(place: SettingPath, change: ConfigDifference['change'], [fro
 
 /** Undefined if `displayValue` says as much. */
 function contentOf(keys: readonly string[], value: unknown): string | undefined {
+  if (typeof value === 'string' && isClaimFlag(keys) && mayShow([], value)) return value;
   if (typeof value !== 'object' || value === null || !displayValue(keys, value).startsWith('(')) return undefined;
   const text = shownContent(keys, value);
   return text === SECRET ? undefined : text;
 }
 
 /** The name of its kind counts as a key of the document. A manifest may hold any Secret. */
-function documentContent(document: unknown): Pick<ConfigDifference, 'content'> {
+function documentContent(document: unknown, side: 'from' | 'to'): Pick<ConfigDifference, 'content'> {
   const { apiVersion: _, kind, name: __, ...settings } = fieldsOf(withoutEmpty(document));
   if (typeof kind !== 'string' || mayContainSecrets(kind) || 'manifest' in settings) return {};
-  return Object.keys(settings).length === 0 ? {} : { content: { to: shownContent([], settings) } };
+  return Object.keys(settings).length === 0 ? {} : { content: { [side]: shownContent([], settings) } };
 }
 
 /** The difference as people review it: with its content in place of the summaries. */

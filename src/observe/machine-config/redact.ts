@@ -22,6 +22,11 @@ function isSecretPath(path: readonly string[]): boolean {
   return path.some((key, index) => mayContainSecrets(key) && !(key === 'username' && index < path.length - 1));
 }
 
+/** The API server's flags that say how a token names its user. They look like logins to `mayShow`, whose result saved plans hash. */
+export function isClaimFlag(path: readonly string[]): boolean {
+  return path.at(-2) === 'extraArgs' && /^oidc-username-(claim|prefix)$/.test(path.at(-1) ?? '');
+}
+
 /** A value on one line, with `SECRET` for each part that may be one. Nothing is escaped, so that the redactor finds the values that it knows. */
 export function shownContent(path: readonly string[], value: unknown): string {
   if (typeof value !== 'object' || value === null) return mayShow(path, String(value)) ? String(value) || '""' : SECRET;

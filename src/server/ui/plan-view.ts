@@ -1,7 +1,8 @@
 /** Builds the plan's web view: outcomes and risks as in the terminal, plus all differences and steps. */
 import { imageDifferences } from '../../app/views/images.ts';
-import { effectOf, planHeadline, emptyPlanText, outcomeRows } from '../../app/views/plan-outcomes.ts';
+import { planHeadline, emptyPlanText, outcomeRows } from '../../app/views/plan-outcomes.ts';
 import { isRisk, risksOf, type RiskRow } from '../../app/views/plan-risks.ts';
+import { effectOf } from '../../app/views/plan-settings.ts';
 import { namesIn, type PlanViewInput } from '../../app/views/plan-view-input.ts';
 import type { PollResult } from '../../app/watch/state.ts';
 import { roughDuration } from '../../base/duration.ts';

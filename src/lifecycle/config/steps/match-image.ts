@@ -40,10 +40,7 @@ export const matchImage = defineStep<MatchStep>({
   traits: () => ({ isRoutine: true, mayBreakAddons: true }),
   outcome: ({ args }) => ({
     does: [],
-    settings: [
-      ...args.needs.map((name) => `add the config for ${name}`),
-      ...args.leftovers.map((name) => `remove the config for ${name}`),
-    ],
+    settings: [...args.needs.map(needText), ...args.leftovers.map((name) => `remove the config for ${name}`)],
   }),
   describe(step) {
     const parts = [...step.args.needs.map((name) => `+${name}`), ...step.args.leftovers.map((name) => `−${name}`)];
@@ -233,10 +230,15 @@ function isWithin(path: string, whole: string): boolean {
 
 /** Display names of the config that the image needs and the node lacks: `ExtensionServiceConfig/tailscale`, `machine.kubelet.nodeIP`. */
 export function neededNames(config: ConfigObservation | undefined): readonly string[] {
-  return [...new Set((config?.lacks ?? []).map(({ document, path }) => settingName(document, path)))];
+  return [...new Set((config?.lacks ?? []).map(neededName))];
 }
 
-function settingName(document: string, path: string): string {
+/** How a step's outcome lists a setting that the node's image needs. */
+export function needText(name: string): string {
+  return `add the config for ${name}`;
+}
+
+export function neededName({ document, path }: { readonly document: string; readonly path: string }): string {
   if (path === '') return document;
   return document === 'v1alpha1' ? path : `${document} ${path}`;
 }

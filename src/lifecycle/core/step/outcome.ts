@@ -15,6 +15,10 @@ export interface Outcome {
   readonly change?: 'add' | 'change' | 'upgrade' | 'remove';
   /** Text for the plan's headline: `upgrade Talos v1.13.9 -> v1.14.1`. Equal goals are printed once, with `NODES` replaced by their nodes. */
   readonly goal?: string | undefined;
+  /** The goal only sums up `settings`, so the headline omits it if features account for them all. */
+  readonly isGoalOfSettings?: boolean;
+  /** The config document that a phrase of `does` is about. Of a node's phrases about one document, the plan shows the last. */
+  readonly documents?: Readonly<Record<string, string>>;
   /** Changed settings. Each gets a line of its own, with all nodes that have it. */
   readonly settings?: Texts | undefined;
   /** The charts that the step installs, such as `cilium 1.20.5`. Those of one origin share a line. */

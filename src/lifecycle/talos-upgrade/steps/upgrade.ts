@@ -17,7 +17,7 @@ import { withImageNeeds } from '../../../observe/machine-config/image-needs.ts';
 import { isTalosError } from '../../../talos-api/errors.ts';
 import { configValues, isEmpty } from '../../../talos/config-values.ts';
 import { valueAt } from '../../../talos/effective/accessors.ts';
-import { nodeImageDrift, type NodeImageDrift } from '../../config/index.ts';
+import { nodeImageDrift, type NodeImageDrift, needText } from '../../config/index.ts';
 import { admitWithVoters } from '../../core/step/admit-voters.ts';
 import { specOf, changeNode, renderedConfig, type OpenNode } from '../../core/step/change-node.ts';
 import { followSequence } from '../../core/step/follow-sequence.ts';
@@ -153,6 +153,7 @@ function outcome({ args, reason }: UpgradeStep): Outcome {
   const unnamed = isSame && image.length === 0 ? reason.fact.split('; ') : [];
   return {
     goal: isSame ? 'change the Talos image' : `${verb} Talos ${args.fromTalos} -> ${args.talos}`,
+    isGoalOfSettings: isSame,
     does: args.isInstalled
       ? ['drain', 'reboot into the image that is already installed']
       : ['drain', isSame ? 'install the new image' : `${verb} to ${args.talos}`, 'reboot'],
@@ -160,7 +161,7 @@ function outcome({ args, reason }: UpgradeStep): Outcome {
       ...(unnamed.length === 0 && isCustomInstaller(args.installer) ? [`use the installer ${args.installer}`] : []),
       ...image,
       ...unnamed,
-      ...[...args.needs, ...(args.afterBoot ?? [])].map((name) => `add the config for ${name}`),
+      ...[...args.needs, ...(args.afterBoot ?? [])].map(needText),
       ...(args.changes ?? []),
     ],
   };

@@ -5,6 +5,7 @@
 import { changeNode } from '../../core/step/change-node.ts';
 import { sendVolumeDocuments, differsIn, type VolumeDocuments } from '../volume-documents.ts';
 import { nodeIn, valueOf, type Observation } from '../../../observe/facts/observation.ts';
+import type { Outcome } from '../../core/step/outcome.ts';
 import { defineStep, done, due, GO, pending, wait, type Admission, type Judgement } from '../../core/step/step-kind.ts';
 import type { NodeStep, Texts } from '../../core/step/step.ts';
 
@@ -19,14 +20,7 @@ export const applyVolumes = defineStep<VolumesStep>({
   settles: (step, { document }) => step.args.volumes.includes(document),
   deadlineMs: 3 * 60_000,
   traits: () => ({ isRoutine: true, mayBreakAddons: true, makesVolumes: true }),
-  outcome: (step) => ({
-    goal: 'configure volumes',
-    does: phrases(
-      step,
-      (names) => `configure ${names}`,
-      (names) => `remove ${names} and keep the data`,
-    ),
-  }),
+  outcome,
   describe: (step) =>
     `configure the volumes of ${step.node}: ${phrases(step, String, (names) => `remove ${names}`).join('; ')}`,
   judge,
@@ -35,6 +29,20 @@ export const applyVolumes = defineStep<VolumesStep>({
     run: (step, context) => changeNode(step, context, (node) => sendVolumeDocuments(node, context, documentsOf(step))),
   },
 });
+
+function outcome({ args: { volumes, removed = [] } }: VolumesStep): Outcome {
+  const nameOf = (document: string): string => document.replace(/^.*\//, 'volume ');
+  const set = volumes.filter((document) => !removed.includes(document));
+  const phraseOf = (document: string): string => `configure ${nameOf(document)}`;
+  return {
+    goal: 'configure volumes',
+    does: [
+      ...set.map(phraseOf),
+      ...(removed.length === 0 ? [] : [`remove ${removed.map(nameOf).join(', ')} and keep the data`]),
+    ],
+    documents: Object.fromEntries(set.map((document) => [phraseOf(document), document])),
+  };
+}
 
 function judge(step: VolumesStep, observation: Observation): Judgement {
   const node = nodeIn(observation, step.node);

@@ -19,8 +19,11 @@ export const volumeReady = defineStep<VolumeStep>({
   reads: ['volumes'],
   deadlineMs: 5 * 60_000,
   traits: () => ({ verifiesConfig: true }),
-  outcome: ({ args: { volume, formats, diskModel } }) =>
-    formats === undefined ? {} : { does: [`format ${formats} for ${volume}`], detail: diskModel },
+  outcome({ args: { volume, document, formats, diskModel } }) {
+    if (formats === undefined) return {};
+    const phrase = `format ${formats} for volume ${volume.replace(/^[urs]-/, '')}`;
+    return { does: [phrase], documents: { [phrase]: document }, detail: diskModel };
+  },
   describe: ({ node, args: { volume, formats } }) =>
     `wait until ${volume} on ${node} is ready${formats === undefined ? '' : `, for which Talos formats ${formats}`}`,
   judge,

@@ -1,0 +1,160 @@
+/** The settings that a plan changes, in the words of the user's edit: what a feature brings along is one line with the feature's name. */
+import { groupBy } from '../../base/node-names.ts';
+import { memoizeByObject } from '../../base/once.ts';
+import { counted } from '../../base/plural.ts';
+import { changeText, needText, neededName, notInEffectText } from '../../lifecycle/config/index.ts';
+import { outcomeOf, sends, type Step } from '../../lifecycle/core/index.ts';
+import { nodeIn, valueOf } from '../../observe/facts/observation.ts';
+import { isWithinPath, withContentShown, type ConfigDifference } from '../../observe/machine-config/diff.ts';
+import { SECRET } from '../../observe/machine-config/redact.ts';
+import { tracedValues } from '../../render/configured.ts';
+import type { TracedValue } from '../../render/feature-values.ts';
+import { featureImage, featuresOf } from '../../spec/node-features.ts';
+import { accessTexts, mayDecideAccess } from './access-settings.ts';
+import type { PlanViewInput } from './plan-view-input.ts';
+
+export interface StepSetting {
+  /** The text of the step's outcome, or the name of a document that it sends whole. */
+  readonly declared: string;
+  readonly difference?: ConfigDifference | undefined;
+  /** The feature whose line stands for this setting. */
+  readonly feature?: string | undefined;
+  readonly extension?: string | undefined;
+  /** The setting takes effect with the node's new image, and not by itself. */
+  readonly isWithImage?: boolean;
+}
+
+export interface SettingLine {
+  readonly node: string;
+  readonly text: string;
+  readonly note?: string | undefined;
+  /** A long list never cuts this line. */
+  readonly isEssential: boolean;
+}
+
+/** The lines of all nodes: first the features, then the other settings. */
+export function settingLines(input: PlanViewInput): readonly SettingLine[] {
+  return [...groupBy(input.plan.steps, ({ node = 'cluster' }) => node)].flatMap(([node, steps]) => {
+    const settings = steps.flatMap((step) => settingsOf(input, step));
+    return [...featureLines(node, settings), ...settings.flatMap((setting) => ownLines(node, setting))];
+  });
+}
+
+function featureLines(node: string, settings: readonly StepSetting[]): readonly SettingLine[] {
+  return [...groupBy(settings, ({ feature }) => feature)].flatMap(([feature, own]) => {
+    if (feature === undefined) return [];
+    const extensions = own.flatMap(({ extension }) => extension ?? []);
+    const count = new Set(own.flatMap(({ difference }) => (difference ? neededName(difference) : []))).size;
+    const parts = [
+      ...(count === 0 ? [] : [counted(count, 'setting')]),
+      ...(extensions.length === 0 ? [] : [`extension${extensions.length > 1 ? 's' : ''} ${extensions.join(', ')}`]),
+    ];
+    return { node, text: `set up ${feature}: ${parts.join('; ')}`, isEssential: true };
+  });
+}
+
+function ownLines(node: string, { declared, difference, feature, isWithImage }: StepSetting): readonly SettingLine[] {
+  if (feature !== undefined) return [];
+  if (difference === undefined) return [{ node, text: declared, isEssential: false }];
+  const note = isWithImage === true ? undefined : effectOf(difference);
+  // The node's own line names the restart or the trial that rules and issuers need.
+  const texts = accessTexts(difference)?.map((text) => ({ text })) ?? [{ text: settingText(difference), note }];
+  return texts.map((line) => ({ ...line, node, isEssential: mayDecideAccess(difference) }));
+}
+
+/** Lists the settings that a step changes. The step has only the new value, so the old value and the effect come from the observation. */
+export function settingsOf(input: PlanViewInput, step: Step): readonly StepSetting[] {
+  const { node = '' } = step;
+  const seen = nodeIn(input.observation, node);
+  const { differences = [], lacks = [] } = (seen && valueOf(seen.facts.config)) ?? {};
+  const { settings = [], documents = {} } = outcomeOf(step);
+  const sent = differences.filter((one) => sends(step, one));
+  const listed = settings.map((declared): StepSetting => {
+    const own = sent.find((one) => declared === changeText(one) || declared.startsWith(`${changeText(one)} (`));
+    if (own !== undefined) return { declared, difference: own, feature: silentFeatureOf(input, node, own) };
+    const isNeed = (one: ConfigDifference): boolean => declared === needText(neededName(one));
+    const lack = lacks.find(isNeed);
+    if (lack === undefined) return { declared, ...extensionOf(input, node, declared) };
+    const difference = differences.find(isNeed);
+    const feature = difference && mayDecideAccess(difference) ? undefined : featureOf(input, node, lack);
+    return { declared, difference: feature === undefined ? difference : lack, feature, isWithImage: true };
+  });
+  const whole = Object.values(documents).flatMap((declared) => {
+    const own = differences.filter(({ document }) => document === declared);
+    const traced = own.map((one) => ({ declared, difference: one, feature: silentFeatureOf(input, node, one) }));
+    return traced.every(({ feature }) => feature !== undefined) ? traced : [];
+  });
+  return [...listed, ...whole];
+}
+
+function extensionOf({ cluster }: PlanViewInput, node: string, text: string): Omit<StepSetting, 'declared'> {
+  const spec = cluster.nodes.find(({ name }) => name === node);
+  const found = spec && featureImage(cluster, spec).extensions.find(({ value }) => text === `add extension ${value}`);
+  return { feature: found?.feature, extension: found?.value };
+}
+
+/** The feature of a setting that has nothing to review: the user gave the feature no value, and the change is harmless to a running node. */
+function silentFeatureOf(input: PlanViewInput, node: string, difference: ConfigDifference): string | undefined {
+  const { cluster } = input;
+  const spec = cluster.nodes.find(({ name }) => name === node);
+  if (spec === undefined || mayDecideAccess(difference)) return undefined;
+  if (!['live', 'restart', 'volumes'].includes(difference.effect?.kind ?? '')) return undefined;
+  const plain = featuresOf(cluster, spec).filter(({ use }) =>
+    Object.keys(use.options).every((key) => key === 'install'),
+  );
+  const feature = plain.length === 0 ? undefined : featureOf(input, node, difference);
+  return plain.some((one) => one.feature.name === feature) ? feature : undefined;
+}
+
+/** The feature that sets all of a difference's new values, if they replace nothing but Talos' defaults. */
+function featureOf({ cluster }: PlanViewInput, node: string, difference: ConfigDifference): string | undefined {
+  const { document, path, change, from } = difference;
+  if (change === 'removed') return undefined;
+  for (const values of tracesOf(cluster)(node)) {
+    const own = values.filter((one) => one.document === document && isWithinPath(one.path, path));
+    const [first] = own;
+    if (first === undefined) continue;
+    const isNew = ({ feature, generated }: TracedValue): boolean =>
+      feature === first.feature && (change === 'added' || generated === from);
+    return own.every(isNew) ? first.feature : undefined;
+  }
+  return undefined;
+}
+
+/** A node that was upgraded to Talos 1.14 keeps its older config format. */
+const OLDER_FORMAT = 'v1.13.0';
+
+/** A node's traced values in each format that it may run. Tracing renders the config many times, so it is done on demand and once. */
+const tracesOf = memoizeByObject((cluster: PlanViewInput['cluster']) => {
+  const known = new Map<string, readonly TracedValue[]>();
+  return function* (node: string): Generator<readonly TracedValue[]> {
+    const spec = cluster.nodes.find(({ name }) => name === node);
+    if (spec === undefined || !cluster.features.some(({ nodes }) => nodes.includes(node))) return;
+    for (const talos of [spec.talos, OLDER_FORMAT]) {
+      const values = known.get(`${node} ${talos}`) ?? tracedValues(cluster, { ...spec, talos });
+      known.set(`${node} ${talos}`, values);
+      yield values;
+    }
+  };
+});
+
+export function settingText(difference: ConfigDifference): string {
+  const { document, path, change, from, to } = withContentShown(difference);
+  if (document === 'running') return notInEffectText(difference);
+  const name = [document === 'v1alpha1' ? '' : document, path].filter((part) => part !== '').join(' ');
+  const shown = (value: string | undefined): string => (value === undefined || value === SECRET ? '' : `: ${value}`);
+  if (change === 'removed') return `remove ${name}${shown(from)}`;
+  if (change === 'added') return `add ${name}${to === SECRET ? ' (value not shown)' : shown(to)}`;
+  const isShown = [from, to].every((value) => value !== undefined && value !== SECRET);
+  return isShown ? `${name}: ${from} -> ${to}` : `change ${name} (value not shown)`;
+}
+
+export function effectOf({ effect }: ConfigDifference): string | undefined {
+  const notes: Readonly<Record<string, string>> = {
+    live: 'no restart',
+    restart: 'needs a restart',
+    reboot: 'needs a reboot',
+    installer: 'at the next upgrade',
+  };
+  return notes[effect?.kind ?? ''];
+}
