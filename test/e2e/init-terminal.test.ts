@@ -11,7 +11,7 @@ import { canMakeTerminal } from '../support/needs.ts';
 const [ENTER, DOWN, CTRL_C] = ['\r', '\u001B[B', '\u0003'];
 
 test.runIf(canMakeTerminal())(
-  'a person changes a node, corrects an address and chooses Cilium; Ctrl-C writes nothing',
+  'a person changes a node, corrects an address, chooses Cilium and types a token unseen; Ctrl-C writes nothing',
   async () => {
     const sandbox = new Sandbox();
     writeFileSync(sandbox.path('site.yaml'), homeCluster({ controlPlanes: 3, workers: 0 }));
@@ -50,11 +50,16 @@ test.runIf(canMakeTerminal())(
       ['10.0.5.10 is outside', `10.0.4.10${ENTER}`],
       ['VIP', ENTER],
       ['Pod network', DOWN + ENTER],
+      ['URL of an empty Git repository', `https://git.example/ops${ENTER}`],
+      ['Token', `q7x2-k9v4${ENTER}`],
+      ['Addresses for load balancers', ENTER],
     );
 
     expect(code, screen).toBe(0);
+    expect(screen).not.toContain('q7x2');
     expect(parse(readFileSync(sandbox.path('cluster.yaml'), 'utf8'))).toMatchObject({
       name: 'attic',
+      gitops: { flux: { credentials: { password: { sops: 'flux.sops.yaml#token' } } } },
       network: { vip: '10.0.4.9', cni: 'cilium' },
       nodes: {
         anna: { role: 'controlplane', address: '10.0.4.10' },
