@@ -37,7 +37,7 @@ export function runEvent(plan: z.ZodType): z.ZodType {
     {
       'run-started': { cluster: text, command: text, commit: text.optional() },
       observed: { nodes: z.array(z.looseObject({ node: text })), complete: z.boolean() },
-      plan: { plan },
+      plan: { plan, title: text.optional() },
       'step-started': { description: text, expectedMs: count },
       'step-waiting': { what: text, since: count, sinceMs: count, expectedMs: count, deadlineMs: count },
       'step-progress': {

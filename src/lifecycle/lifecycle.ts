@@ -68,6 +68,7 @@ export interface LifecycleDeps extends StatusDeps, Pick<VariableDeps, 'variables
   /** The sources of the add-ons' charts and manifests. */
   readonly addonSources?: AddonSources;
   readonly gitHistory?: RunDeps['gitHistory'];
+  readonly headlineOf?: RunDeps['headlineOf'];
   readonly powerOf?: PowerLookup;
   readonly bootServers?: BootServers;
   /** True if the secrets were generated for this run, so no machine can have been in this cluster before. */
@@ -354,6 +355,7 @@ function runDepsOf(deps: LifecycleDeps, observer: LiveObserver, emit: Emit, cons
     prunes: deps.prunes,
     notes: deps.notes,
     gitHistory: deps.gitHistory,
+    headlineOf: deps.headlineOf,
     computer: deps.owner.host,
     hasNewSecrets: deps.hasNewSecrets,
     listBackups: deps.listBackups,

@@ -40,6 +40,7 @@ import { learnClusterSecrets, resolverOf } from '../credentials/references.ts';
 import type { SecretResolver } from '../../secrets/reference.ts';
 import { variablesIn } from '../../spec/patch-variables.ts';
 import { openBootServers } from './boot-servers.ts';
+import { planHeadline } from '../views/plan-outcomes.ts';
 
 /** Number of nodes that are contacted at the same time. */
 const PARALLEL = 32;
@@ -109,6 +110,7 @@ export async function openLifecycle(host: Host, request: SessionRequest): Promis
         ? addonSources(host, cluster, (target) => apiAccess(environment, target, credentials.kubernetes), resolver)
         : addonsOfSimulation(host, cluster, environment.simulated),
     gitHistory: gitHistories(host),
+    headlineOf: (plan, observation) => planHeadline({ plan, cluster, observation }),
     kubernetes,
     kubernetesCredentials: credentials.kubernetes,
     inspectServer: createServerInspector({ ...environment, caPem }),

@@ -24,7 +24,8 @@ export type EventBody =
   | { readonly kind: 'run-started'; readonly cluster: string; readonly command: string; readonly commit?: string }
   /** `complete` is false for the partial observations of a waiting step. */
   | { readonly kind: 'observed'; readonly nodes: readonly NodeObservation[]; readonly complete: boolean }
-  | { readonly kind: 'plan'; readonly plan: Plan }
+  /** `title` is the plan's headline. A plan without steps has none, nor do the journals of Ichor 0.4 and earlier. */
+  | { readonly kind: 'plan'; readonly plan: Plan; readonly title?: string }
   | { readonly kind: 'step-started'; readonly description: string; readonly expectedMs: number }
   /**
    * Sent when the wait reason changes, and again every ten seconds. `since` is the epoch time at which the wait began, excluding time in a

@@ -128,6 +128,8 @@ export interface RunDeps extends Pick<
   readonly at?: ReadonlyMap<string, string> | undefined;
   readonly notes?: Notes | undefined;
   readonly gitHistory?: OpenGitHistory | undefined;
+  /** Sums a plan up for its event. It needs the cluster file, which a reader of the journal lacks. */
+  readonly headlineOf?: ((plan: Plan, observation: Observation) => string) | undefined;
   /** The host name of this computer. */
   readonly computer?: string;
   /** Lets the observer and the steps reach machines that the file lacks. */

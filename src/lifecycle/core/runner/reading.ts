@@ -71,7 +71,8 @@ export async function readOperation<Facts>(
   const drafted = mayRefuse ? withoutRefusedWork(complete, input) : complete;
   const findings = [...drafted.findings, ...((await operation.readFindings?.(deps, drafted, signal, input)) ?? [])];
   const plan = await withDrainFindings(deps.tools, { observation, plan: { ...drafted, findings } }, signal);
-  emit({ kind: 'plan', plan });
+  const title = plan.steps.length === 0 ? undefined : (operation.goal ?? deps.headlineOf?.(plan, observation));
+  emit({ kind: 'plan', plan, ...(title !== undefined && { title }) });
   return { input, facts, plan, note: operation.note?.(input, facts) };
 }
 
