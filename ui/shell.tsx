@@ -47,6 +47,7 @@ function focusFilter(event: KeyboardEvent): void {
   const filter = document.querySelector<HTMLInputElement>('input[type=search]');
   if (event.key !== '/' || filter === null || event.target instanceof HTMLInputElement) return;
   event.preventDefault();
+  filter.closest('details')?.setAttribute('open', '');
   filter.focus();
 }
 

@@ -322,6 +322,7 @@ test('an alert has its start, and stays in the list when it has ended', async ()
   await fleet.clock.pass(1_400_000);
   const [during, cluster] = [await view.json('clusters/home/alerts'), await view.json('clusters/home')];
   const doctor = await view.json('clusters/home/doctor');
+  expect((await view.json('fleet')).clusters[0].plan).toEqual({ word: 'node-0 not compared', tone: 'idle' });
   fleet.simulation('home').power('node-0', 'on');
   await fleet.clock.pass(700_000);
 
@@ -335,6 +336,8 @@ test('an alert has its start, and stays in the list when it has ended', async ()
   );
   const [usage] = (await view.json('clusters/home/usage')).nodes;
   expect(usage).toMatchObject({ load: [0.1, 0.1, 0.1], etcd: { totalBytes: 2 ** 31 } });
+  expect(usage.disk).toMatchObject({ mountedAt: '/var' });
+  expect(cluster.notes[0].began).toEqual({ since, mayBeOlder: false });
   expect(usage.uptimeMs).toBeLessThan(700_000);
 });
 
@@ -352,4 +355,29 @@ test('a new Talos version in the file is one alert and a plan, and no fault', as
   expect(alerts).toMatchObject([{ name: 'Drift', text: expect.stringContaining('differ from the file') }]);
   expect(outcomes).toContainEqual(expect.objectContaining({ change: 'upgrade' }));
   expect(differences).not.toContainEqual(expect.objectContaining({ why: expect.any(String) }));
+});
+
+test('a dead node is no pending change and no reinstall, but an edit beside it is pending, and its run has a title', async () => {
+  const own = await simulatedFleet({ home: 3 });
+  onTestFinished(() => own.close());
+  own.simulation('home').power('node-2', 'off');
+  await own.clock.pass(120_000);
+  const view = await served(`ui ${HOME}`, {}, own);
+  const badge = async () => (await view.json('fleet')).clusters[0].plan;
+
+  const { headline, steps } = await view.json('clusters/home/plan');
+
+  expect(headline).toBe('No change is known. node-2 cannot be compared with the file now.');
+  expect(steps).toContainEqual(expect.objectContaining({ impact: { word: 'only if blank', tone: 'idle' } }));
+  expect(JSON.stringify(steps)).not.toContain('reinstall');
+  expect(await badge()).toEqual({ word: 'node-2 not compared', tone: 'idle' });
+
+  own.write(HOME, `${own.texts['home']}\nlabels: { rack: one }\n`);
+  await own.clock.pass(700_000);
+  expect(await badge()).toMatchObject({ tone: 'warning' });
+
+  const apply = own.start(`apply ${HOME} --yes --node node-0`);
+  await own.clock.until(() => apply.exit() !== undefined);
+  const [run] = (await view.json('clusters/home/runs')).runs;
+  expect(run.title).toMatch(/^Change 1 setting|rack/);
 });

@@ -45,6 +45,7 @@ const linkIn = (output: string): string => /http:\S+/.exec(output)?.[0] ?? '';
 const see = (text: string | RegExp, on = page) =>
   on.locator('main').getByText(text).filter({ visible: true }).first().waitFor();
 const go = (path: string) => page.goto(link.replace(/#.*/, `#/${path}`));
+const fold = (name: string) => page.getByRole('group', { name, exact: true });
 const card = (name: string) => page.getByRole('region', { name, exact: true });
 
 /** Every page must fit a phone. */
@@ -148,25 +149,31 @@ describe.skipIf(isSkipped)('the web view in Chromium', () => {
     await inspect('run-done');
   });
 
-  test('the picture shows etcd, the VIP and the node that is off, and the doctor names the cause', async () => {
+  test('the overview reports the node that is off once, and fits one screen', async () => {
     await go('clusters/home');
 
-    await card('Topology').getByText('VIP 10.0.4.100 on cp-1').waitFor();
-    await card('Topology').getByText('etcd: 1 of 1 healthy').waitFor();
-    await card('Doctor')
-      .getByText(/^w-1: /)
-      .first()
-      .waitFor();
-    expect(await card('Topology').innerText()).toMatch(/w-1\s+unreachable/);
-    await card('Usage')
+    await see('VIP 10.0.4.100 on cp-1');
+    await see('1 of 1 healthy');
+    await fold('Doctor').getByText('no further problem').waitFor();
+    await card('Nodes')
       .getByText(/0\.10 on \d+ CPUs/)
       .waitFor();
-    await card('Alerts')
+    await fold('Alerts').getByText('1 active').waitFor();
+    expect(await card('Nodes').innerText()).toMatch(/w-1\s+unreachable/);
+    expect((await page.locator('main').innerText()).match(/does not answer/g)).toHaveLength(1);
+    expect(await page.evaluate('document.documentElement.scrollHeight')).toBe(800);
+    await inspect('cluster');
+
+    await fold('Doctor').getByRole('heading').click();
+    await fold('Doctor').getByText('Evidence').first().waitFor();
+    await fold('Alerts').getByRole('heading').click();
+    await fold('Alerts')
       .getByRole('row', { name: /NodeDown w-1 critical/ })
       .waitFor();
-    await inspect('cluster');
     await go('clusters/home/nodes/w-1');
     await see(/10\.0\.4\.\d+ · 00:23:24:00:00:11/);
+    await see(/Began/);
+    expect(await card('Disks').or(card('Services')).or(card('Hardware')).count()).toBe(0);
     await inspect('node-off');
     await go('');
     await see('degraded');
@@ -265,8 +272,10 @@ describe.skipIf(isSkipped)('the web view in Chromium', () => {
     await card('Backups')
       .getByText(/home-.*\.tar/)
       .waitFor();
-    expect(await card('Certificates').innerText()).toMatch(/CA\s+bundle\s+valid\s+in \d+ years/);
+    expect(await page.locator('main').innerText()).not.toContain('bundle');
     await inspect('protection');
+    await fold('Valid certificates').getByText('Valid certificates').click();
+    expect(await fold('Valid certificates').innerText()).toMatch(/CA\s+bundle\s+valid\s+in \d+ years/);
   });
 
   test('the keyboard alone pages and filters 1,000 nodes, and opens one', async () => {
@@ -316,11 +325,11 @@ describe.skipIf(isSkipped)('the web view in Chromium', () => {
     link = linkIn(demo.output());
     await page.goto(link);
 
-    await card('Topology').waitFor();
+    await card('Nodes').waitFor();
     await page.locator('.title').getByText('healthy').waitFor();
     await go('clusters/home/runs');
     await card('Runs')
-      .getByRole('row', { name: /ichor rehearse done/ })
+      .getByRole('row', { name: /Create the cluster .* ichor rehearse done/ })
       .waitFor();
     await demo.waitFor('until Ctrl-C');
     demo.process.kill('SIGINT');

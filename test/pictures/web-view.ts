@@ -3,6 +3,8 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { openBrowser, openTab } from '../support/browser.ts';
 import { Sandbox, startSimulator } from '../support/cli.ts';
 
+const WIDTH = 1280;
+
 export async function drawWebView(path: string): Promise<void> {
   const sandbox = new Sandbox();
   const cluster = readFileSync('test/fixtures/guides/five-nodes.yaml', 'utf8');
@@ -19,12 +21,15 @@ export async function drawWebView(path: string): Promise<void> {
   try {
     if (applied.code !== 0) throw new Error(`the cluster did not come up:\n${applied.stderr}`);
     await ui.waitFor('#token=');
-    const { page } = await openTab(browser, { viewport: { width: 1120, height: 900 } });
+    const { page } = await openTab(browser, { viewport: { width: WIDTH, height: 900 } });
     await page.goto(/http:\S+/.exec(ui.output())?.[0] ?? '');
-    const doctor = page.getByRole('region', { name: 'Doctor' });
-    await doctor.getByText('Evidence').first().waitFor();
-    const { y = 0, height = 0 } = (await doctor.boundingBox()) ?? {};
-    await page.setViewportSize({ width: 1120, height: Math.round(y + height + 13) });
+    await page.getByText('no further problem').waitFor();
+    await page
+      .getByText(/ on \d+ CPUs/)
+      .first()
+      .waitFor();
+    const { y = 0, height = 0 } = (await page.getByRole('group', { name: 'Health checks' }).boundingBox()) ?? {};
+    await page.setViewportSize({ width: WIDTH, height: Math.round(y + height + 13) });
     await page.screenshot({ path });
   } finally {
     ui.process.kill('SIGINT');

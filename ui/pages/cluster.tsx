@@ -51,6 +51,7 @@ export function ClusterPage({ summary, route }: ClusterProps) {
           <Mark tone="busy" />
           <span>
             <b>{run.command}</b> is running, started <RelativeTime at={run.startedAt} />
+            {run.title !== undefined && `: ${run.title}`}
           </span>
           <span class="link number">Follow the run</span>
         </a>

@@ -1,7 +1,7 @@
 /** One node: hardware, disks and services; its logs; its config. */
 import type { ClusterView, DiskView, NodeView, PodsView } from '../../src/server/ui/model.ts';
 import { useLive } from '../api.ts';
-import { Card, Empty, FactList, Loaded, Notes, State, Tabs, Tags, RelativeTime } from '../parts/basics.tsx';
+import { Card, FactList, Loaded, Notes, State, Tabs, Tags, RelativeTime } from '../parts/basics.tsx';
 import { Table } from '../parts/list.tsx';
 import { clusterLink, pathOf } from '../route.ts';
 import { counted, percent, size } from '../words.ts';
@@ -46,6 +46,7 @@ export function NodePage({ cluster, route }: { readonly cluster: string; readonl
   );
 }
 
+/** A card without data is left out; the notes say why it was not read. */
 function Machine({ path, link }: { readonly path: string; readonly link: string }) {
   return (
     <Loaded live={useLive<NodeView>(path, 5_000)}>
@@ -55,16 +56,16 @@ function Machine({ path, link }: { readonly path: string; readonly link: string 
           <UsageFigures of={{ ...usage, memory }} />
           <Pods path={path} />
           <div class="pair">
-            <Card title="Hardware">
-              <FactList facts={hardware} />
-            </Card>
-            <Card title="Software">
-              <FactList facts={software} />
-            </Card>
+            <FactList title="Hardware" facts={hardware} />
+            <FactList title="Software" facts={software} />
           </div>
-          <Card title="Disks">
-            {disks.length === 0 ? <Empty text="No disk was read." /> : disks.map((disk) => <Disk disk={disk} />)}
-          </Card>
+          {disks.length > 0 && (
+            <Card title="Disks">
+              {disks.map((disk) => (
+                <Disk disk={disk} />
+              ))}
+            </Card>
+          )}
           <Table
             title="Services"
             items={services}
@@ -82,7 +83,6 @@ function Machine({ path, link }: { readonly path: string; readonly link: string 
               ['Last message', ({ message }) => message, 'dim fill'],
             ]}
             textOf={({ id, word, message }) => `${id} ${word} ${message}`}
-            empty="No service was read."
           />
           <Table
             title="Network links"
@@ -93,7 +93,6 @@ function Machine({ path, link }: { readonly path: string; readonly link: string 
               ['MAC address', ({ mac }) => mac, 'mono fill'],
             ]}
             textOf={({ name, word, mac }) => `${name} ${word} ${mac}`}
-            empty="No link was read."
           />
         </>
       )}

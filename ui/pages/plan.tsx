@@ -18,7 +18,7 @@ export function PlanPage({ cluster }: { readonly cluster: string }) {
               <Mark tone={plan.tone} />
               {plan.headline}
             </h2>
-            {plan.command !== undefined && (
+            {plan.command !== undefined && plan.tone !== 'idle' && (
               <p class="dim">
                 {plan.duration !== undefined && `About ${plan.duration}. `}This page changes nothing. To apply the plan,
                 run <code>{plan.command}</code>
@@ -27,7 +27,7 @@ export function PlanPage({ cluster }: { readonly cluster: string }) {
           </section>
           <Notes notes={plan.notes} />
           {plan.outcomes.length > 0 && (
-            <Card title="Outcomes">
+            <Card title={plan.tone === 'idle' ? 'What a run would do' : 'Outcomes'}>
               <Rows rows={plan.outcomes} />
             </Card>
           )}
@@ -41,6 +41,7 @@ export function PlanPage({ cluster }: { readonly cluster: string }) {
             <Table
               title="Steps"
               items={plan.steps}
+              isFolded={plan.tone === 'idle'}
               columns={[
                 ['#', ({ number }) => number, 'dim tight'],
                 ['Node', ({ node }) => node, 'name tight wide'],

@@ -2,7 +2,7 @@
 import type { ProtectionView } from '../../src/server/ui/model.ts';
 import { useLive } from '../api.ts';
 import { Loaded, Notes, Prose, State, RelativeTime } from '../parts/basics.tsx';
-import { Table } from '../parts/list.tsx';
+import { Table, type Column } from '../parts/list.tsx';
 import { pathOf } from '../route.ts';
 import { dateTime, size } from '../words.ts';
 
@@ -26,26 +26,43 @@ export function ProtectionPage({ cluster }: { readonly cluster: string }) {
             textOf={({ source, location }) => `${source} ${location}`}
             empty="There is no backup. `ichor backup` takes one."
           />
-          <Table
-            title="Certificates"
-            items={certificates}
-            columns={[
-              ['Name', ({ name }) => name, 'name'],
-              ['Where', ({ place: where }) => where],
-              ['State', (one) => <State of={one} />, 'tight'],
-              [
-                'Expires',
-                ({ expiresAt }) =>
-                  expiresAt === undefined ? <span class="dim">never</span> : <RelativeTime at={expiresAt} />,
-                'tight',
-              ],
-              ['Renewal', ({ renewal }) => <Prose text={renewal} />, 'dim wide'],
-            ]}
-            textOf={(one) => `${one.name} ${one.place} ${one.word}`}
-            empty="No certificate was read."
-          />
+          <Certificates certificates={certificates} />
         </>
       )}
     </Loaded>
+  );
+}
+
+type Certificate = ProtectionView['certificates'][number];
+
+const COLUMNS: readonly Column<Certificate>[] = [
+  ['Name', ({ name }) => name, 'name'],
+  ['Where', ({ place }) => place],
+  ['State', (one) => <State of={one} />, 'tight'],
+  [
+    'Expires',
+    ({ expiresAt }) => (expiresAt === undefined ? <span class="dim">never</span> : <RelativeTime at={expiresAt} />),
+    'tight',
+  ],
+  ['Renewal', ({ renewal }) => <Prose text={renewal} />, 'dim wide'],
+];
+
+function Certificates({ certificates }: Pick<ProtectionView, 'certificates'>) {
+  const valid = certificates.filter(({ tone }) => tone === 'good');
+  const others = certificates.filter(({ tone }) => tone !== 'good');
+  const table = {
+    columns: COLUMNS,
+    textOf: ({ name, place, word }: Certificate) => `${name} ${place} ${word}`,
+    empty: 'No certificate was read.',
+  };
+  return (
+    <>
+      {(others.length > 0 || valid.length === 0) && (
+        <Table {...table} title="Certificates that need attention" items={others} />
+      )}
+      {valid.length > 0 && (
+        <Table {...table} title="Valid certificates" items={valid} isFolded aside={`${valid.length}, nothing to do`} />
+      )}
+    </>
   );
 }

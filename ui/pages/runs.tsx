@@ -22,10 +22,12 @@ export function RunsPage({ cluster }: { readonly cluster: string }) {
           aside={hasOlder && <span class="dim">{`the newest ${runs.length}`}</span>}
           columns={[
             [
-              'Command',
-              ({ id, command, commit }) => (
-                <a class="name" href={clusterLink(cluster, 'runs', id)}>
-                  {command} {commit !== undefined && <span class="tag mono">{commit}</span>}
+              'Run',
+              ({ id, title, command, commit }) => (
+                <a href={clusterLink(cluster, 'runs', id)}>
+                  <span class="name">{title ?? command}</span>{' '}
+                  {commit !== undefined && <span class="tag mono">{commit}</span>}
+                  {title !== undefined && <p class="dim">{command}</p>}
                 </a>
               ),
             ],
@@ -34,7 +36,9 @@ export function RunsPage({ cluster }: { readonly cluster: string }) {
             ['Took', runDurationText, 'tight wide'],
             ['Result', ({ message }) => <Prose text={message} />, 'dim wide'],
           ]}
-          textOf={({ command, commit = '', word, message }) => `${command} ${commit} ${word} ${message}`}
+          textOf={({ title = '', command, commit = '', word, message }) =>
+            `${title} ${command} ${commit} ${word} ${message}`
+          }
           empty="The journal has no run of this cluster. One appears here as soon as `ichor apply` starts."
         />
       )}
@@ -83,7 +87,7 @@ function Headline({ run }: { readonly run: RunView }) {
   return (
     <section class="card headline">
       <h2>
-        {run.command}
+        {run.title ?? run.command}
         <State of={run} />
         <span class="dim number">{`${run.stepsDone} of ${counted(run.stepsAll, 'step')}, ${runDurationText(run)}`}</span>
       </h2>
@@ -91,7 +95,14 @@ function Headline({ run }: { readonly run: RunView }) {
         <i style={{ width: percent(run.stepsDone, run.stepsAll) }} />
       </span>
       <p class="dim">
-        Started <RelativeTime at={run.startedAt} />
+        {run.title === undefined ? (
+          'Started'
+        ) : (
+          <>
+            <code>{run.command}</code> started
+          </>
+        )}{' '}
+        <RelativeTime at={run.startedAt} />
         {run.endedAt === undefined && run.stepsAll > 0 && `, planned to take about ${roughDuration(run.estimateMs)}`}
       </p>
       {run.message !== '' && (

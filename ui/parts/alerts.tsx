@@ -1,4 +1,4 @@
-/** Lists active alerts with their start times, and resolved alerts. */
+/** Lists active and resolved alerts. It is folded, since the top of the page reports what is wrong now. */
 import type { AlertsView, AlertView } from '../../src/server/ui/model.ts';
 import { useLive } from '../api.ts';
 import { pathOf } from '../route.ts';
@@ -13,6 +13,8 @@ export function Alerts({ cluster }: { readonly cluster: string }) {
         <Table
           title="Alerts"
           items={alerts}
+          isFolded
+          aside={counts(alerts)}
           columns={[
             [
               'Alert',
@@ -34,6 +36,11 @@ export function Alerts({ cluster }: { readonly cluster: string }) {
       )}
     </Loaded>
   );
+}
+
+function counts(alerts: readonly AlertView[]): string {
+  const active = alerts.filter(({ endedAt }) => endedAt === undefined).length;
+  return alerts.length === 0 ? 'none' : `${active} active, ${alerts.length - active} resolved`;
 }
 
 function AlertStartTime({ of: { since, mayBeOlder, endedAt } }: { readonly of: AlertView }) {

@@ -78,6 +78,19 @@ export function Card({ title, aside, children }: CardProps) {
   );
 }
 
+/** A card that shows only its title and `aside` until it is opened. */
+export function Fold({ title, aside, isOpen, children }: CardProps & { readonly isOpen?: boolean }) {
+  return (
+    <details class="card" aria-label={title} open={isOpen}>
+      <summary>
+        <h2>{title}</h2>
+        <span class="dim">{aside}</span>
+      </summary>
+      {children}
+    </details>
+  );
+}
+
 export function Empty({ text }: { readonly text: string }) {
   return (
     <p class="empty">
@@ -94,11 +107,18 @@ export function Notes({ notes }: { readonly notes: readonly Note[] }) {
   if (notes.length === 0) return null;
   return (
     <ul class="notes">
-      {(hasAll ? notes : notes.slice(0, MAX_NOTES)).map(({ tone, text, hint }) => (
+      {(hasAll ? notes : notes.slice(0, MAX_NOTES)).map(({ tone, text, hint, began }) => (
         <li class={tone}>
           <Mark tone={tone} />
           <div>
             <Prose text={text} />
+            {began !== undefined && (
+              <span class="dim">
+                {' '}
+                Began <RelativeTime at={began.since} />
+                {began.mayBeOlder ? ' or earlier.' : '.'}
+              </span>
+            )}
             {hint !== undefined && (
               <p class="dim">
                 <Prose text={hint} />
@@ -118,17 +138,19 @@ export function Notes({ notes }: { readonly notes: readonly Note[] }) {
   );
 }
 
-export function FactList({ facts }: { readonly facts: Facts }) {
-  if (facts.length === 0) return <Empty text="Nothing was read." />;
+export function FactList({ title, facts }: { readonly title: string; readonly facts: Facts }) {
+  if (facts.length === 0) return null;
   return (
-    <dl class="facts">
-      {facts.map(([label, value]) => (
-        <>
-          <dt>{label}</dt>
-          <dd>{value}</dd>
-        </>
-      ))}
-    </dl>
+    <Card title={title}>
+      <dl class="facts">
+        {facts.map(([label, value]) => (
+          <>
+            <dt>{label}</dt>
+            <dd>{value}</dd>
+          </>
+        ))}
+      </dl>
+    </Card>
   );
 }
 

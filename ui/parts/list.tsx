@@ -1,7 +1,7 @@
 /** Lists with a text filter and pagination. */
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
-import { Card, Empty } from './basics.tsx';
+import { Card, Empty, Fold } from './basics.tsx';
 
 const PAGE = 50;
 /** Lists with more items than this get a filter box. */
@@ -12,8 +12,11 @@ interface ListProps<T> {
   readonly items: readonly T[];
   /** Returns the text that the filter searches. */
   readonly textOf: (item: T) => string;
-  readonly empty: string;
+  /** The text for a list without items. Without one, such a list is left out. */
+  readonly empty?: string;
   readonly aside?: ComponentChildren;
+  /** For a list that needs no attention: it shows only its title and `aside` until it is opened. */
+  readonly isFolded?: boolean;
 }
 
 /** A text matches if it contains every word of the filter. A leading `-` excludes a word instead. */
@@ -39,8 +42,9 @@ export function Filter({ of, onChange }: { readonly of: string; readonly onChang
 }
 
 export function List<T>(props: ListProps<T> & { readonly children: (page: readonly T[]) => ComponentChildren }) {
-  const { title, items, textOf, empty, aside, children } = props;
+  const { title, items, textOf, empty, aside, isFolded, children } = props;
   const [{ filter, page }, setView] = useState({ filter: '', page: 0 });
+  if (items.length === 0 && empty === undefined) return null;
   const matches = matcher(filter);
   const found = filter === '' ? items : items.filter((item) => matches(textOf(item)));
   const last = Math.max(0, Math.ceil(found.length / PAGE) - 1);
@@ -55,19 +59,13 @@ export function List<T>(props: ListProps<T> & { readonly children: (page: readon
       {label}
     </button>
   );
-  const hasFilter = items.length > FILTER_THRESHOLD || filter !== '';
-  return (
-    <Card
-      title={title}
-      aside={
-        <>
-          {aside}
-          {hasFilter && <Filter of={title} onChange={(text) => setView({ filter: text, page: 0 })} />}
-        </>
-      }
-    >
+  const filterBox = (items.length > FILTER_THRESHOLD || filter !== '') && (
+    <Filter of={title} onChange={(text) => setView({ filter: text, page: 0 })} />
+  );
+  const body = (
+    <>
       {found.length === 0 ? (
-        <Empty text={items.length === 0 ? empty : 'Nothing matches the filter.'} />
+        <Empty text={items.length === 0 && empty !== undefined ? empty : 'Nothing matches the filter.'} />
       ) : (
         children(shown)
       )}
@@ -82,6 +80,24 @@ export function List<T>(props: ListProps<T> & { readonly children: (page: readon
           )}
         </footer>
       )}
+    </>
+  );
+  return isFolded ? (
+    <Fold title={title} aside={aside}>
+      {filterBox && <header>{filterBox}</header>}
+      {body}
+    </Fold>
+  ) : (
+    <Card
+      title={title}
+      aside={
+        <>
+          {aside}
+          {filterBox}
+        </>
+      }
+    >
+      {body}
     </Card>
   );
 }

@@ -1,8 +1,9 @@
 /** The table of `ichor status`, for one cluster or all. */
-import type { NodeSummary } from '../../src/server/ui/model.ts';
+import type { NodeSummary, NodeUsage } from '../../src/server/ui/model.ts';
 import { clusterLink } from '../route.ts';
 import { State, Tags } from './basics.tsx';
 import { Table, type Column } from './list.tsx';
+import { memoryTotals, usageColumns } from './usage.tsx';
 
 const CLUSTER: Column<NodeSummary> = [
   'Cluster',
@@ -28,7 +29,7 @@ const COLUMNS: readonly Column<NodeSummary>[] = [
       </>
     ),
   ],
-  ['Role', ({ role }) => role, 'wide'],
+  ['Role', ({ role }) => role, 'tight wide spare'],
   [
     'Address',
     ({ address, macs, tone }) => (
@@ -40,16 +41,23 @@ const COLUMNS: readonly Column<NodeSummary>[] = [
     'mono wide',
   ],
   ['Talos', ({ talos }) => talos, 'mono'],
-  ['Kubernetes', ({ kubernetes }) => kubernetes, 'mono wide'],
-  ['etcd', ({ etcd }) => etcd, 'wide'],
+  ['Kubernetes', ({ kubernetes }) => kubernetes, 'mono wide spare'],
+  ['etcd', ({ etcd }) => etcd, 'tight wide'],
 ];
 
-export function NodeTable({ nodes, isFleet }: { readonly nodes: readonly NodeSummary[]; readonly isFleet?: boolean }) {
+interface NodeTableProps {
+  readonly nodes: readonly NodeSummary[];
+  readonly isFleet?: boolean;
+  readonly usage?: readonly NodeUsage[];
+}
+
+export function NodeTable({ nodes, isFleet, usage = [] }: NodeTableProps) {
   return (
     <Table
       title="Nodes"
       items={nodes}
-      columns={isFleet ? [CLUSTER, ...COLUMNS] : COLUMNS}
+      aside={<span class="dim wide">{memoryTotals(usage)}</span>}
+      columns={isFleet ? [CLUSTER, ...COLUMNS] : [...COLUMNS, ...usageColumns(usage)]}
       textOf={(node) =>
         [
           isFleet ? node.cluster : '',

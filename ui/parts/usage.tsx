@@ -1,43 +1,28 @@
 /** Shows the nodes' resource usage. */
-import type { NodeUsage, Share, UsageView } from '../../src/server/ui/model.ts';
-import { useLive } from '../api.ts';
-import { clusterLink, pathOf } from '../route.ts';
+import type { NodeSummary, NodeUsage, Share } from '../../src/server/ui/model.ts';
 import { counted, percent, size, span } from '../words.ts';
-import { Figures, Loaded, Notes } from './basics.tsx';
-import { Table } from './list.tsx';
+import { Figures } from './basics.tsx';
+import type { Column } from './list.tsx';
 
-export function Usage({ cluster }: { readonly cluster: string }) {
-  return (
-    <Loaded live={useLive<UsageView>(pathOf('clusters', cluster, 'usage'), 5_000)}>
-      {({ nodes, notes }) => (
-        <>
-          <Table
-            title="Usage"
-            items={nodes}
-            aside={<span class="dim">{totals(nodes)}</span>}
-            columns={[
-              [
-                'Node',
-                ({ name }) => (
-                  <a class="name" href={clusterLink(cluster, 'nodes', name)}>
-                    {name}
-                  </a>
-                ),
-                'tight',
-              ],
-              ['Load (5 min)', ({ load, processors }) => <Load value={load?.[1]} processors={processors} />],
-              ['Memory', ({ memory }) => <UsageMeter share={memory} />],
-              ['etcd database', ({ etcd }) => <UsageMeter share={etcd} />, 'wide'],
-              ['Uptime', uptime, 'tight'],
-            ]}
-            textOf={({ name }) => name}
-            empty="No configured node is reachable."
-          />
-          <Notes notes={notes} />
-        </>
-      )}
-    </Loaded>
-  );
+/** Columns for the table of a cluster's nodes. */
+export function usageColumns(nodes: readonly NodeUsage[]): readonly Column<NodeSummary>[] {
+  const byName = new Map(nodes.map((one) => [one.name, one]));
+  return [
+    ['Load (5 min)', ({ name }) => <Load of={byName.get(name)} />, 'tight wide'],
+    ['Memory', ({ name }) => <UsageMeter share={byName.get(name)?.memory} />, 'tight wide'],
+    [
+      'Fullest volume',
+      ({ name }) => {
+        const disk = byName.get(name)?.disk;
+        return (
+          <span title={disk?.mountedAt}>
+            <UsageMeter share={disk} />
+          </span>
+        );
+      },
+      'tight wide',
+    ],
+  ];
 }
 
 export function UsageFigures({ of }: { readonly of: NodeUsage }) {
@@ -63,12 +48,13 @@ function uptime({ uptimeMs }: NodeUsage): string {
   return uptimeMs === undefined ? '-' : span(uptimeMs / 1000);
 }
 
-function totals(nodes: readonly NodeUsage[]): string {
+export function memoryTotals(nodes: readonly NodeUsage[]): string {
   const sum = (part: keyof Share): number => nodes.reduce((total, { memory }) => total + (memory?.[part] ?? 0), 0);
   return sum('totalBytes') === 0 ? '' : `${size(sum('usedBytes'))} of ${size(sum('totalBytes'))} total memory`;
 }
 
-function Load({ value, processors }: { readonly value: number | undefined; readonly processors: number | undefined }) {
+function Load({ of }: { readonly of: NodeUsage | undefined }) {
+  const [value, processors] = [of?.load?.[1], of?.processors];
   if (value === undefined || processors === undefined) return <>{value?.toFixed(2) ?? '-'}</>;
   return <Meter text={`${value.toFixed(2)} on ${counted(processors, 'CPU')}`} width={percent(value, processors)} />;
 }

@@ -6,7 +6,7 @@ import { toTroubledPod, warningOf } from '../../health/gather/kubernetes.ts';
 import { createSocketKubernetesConnector } from '../../kubernetes/sockets.ts';
 import { createLimiter } from '../../observe/discovery/concurrency-limit.ts';
 import { nodeIn, valueOf, type Observation } from '../../observe/facts/observation.ts';
-import { TALOS_API_PORT, type CallOptions, type TalosNodeSession } from '../../talos-api/port.ts';
+import { TALOS_API_PORT, type CallOptions, type Mount, type TalosNodeSession } from '../../talos-api/port.ts';
 import type { Host } from '../environment/host.ts';
 import { issueCredentials } from '../credentials/secrets.ts';
 import { talosNetwork, withDnsNames, type AccessRequest } from './access.ts';
@@ -18,6 +18,7 @@ export interface NodeLoad {
   /** The 1, 5 and 15-minute load averages. */
   readonly load: readonly number[];
   readonly uptimeMs: number;
+  readonly mounts?: readonly Mount[];
 }
 
 const PARALLEL = 16;
@@ -34,7 +35,7 @@ export async function readLoad(session: TalosNodeSession, options: CallOptions):
   return { load: load.slice(0, 3), uptimeMs: seconds * 1000 };
 }
 
-/** Reads each node's load over the route that the observation used. Unreachable nodes map to undefined. */
+/** Reads each node's load and mounts over the route that the observation used. Unreachable nodes map to undefined. */
 export async function readLoads(
   host: Host,
   { cluster, bundle, environment }: AccessRequest,
@@ -54,7 +55,9 @@ export async function readLoads(
     if (way === undefined) return undefined;
     const via = way.via === undefined ? undefined : wayTo(way.via)?.target;
     const session = connector.secure(way.target, talos, via === undefined ? {} : { via });
-    return readLoad(session, { signal: host.signal, timeoutMs: TIMEOUT_MS })
+    const options = { signal: host.signal, timeoutMs: TIMEOUT_MS };
+    return Promise.all([readLoad(session, options), session.mounts(options).catch(() => [])])
+      .then(([load, mounts]) => ({ ...load, mounts }))
       .catch(() => undefined)
       .finally(() => session.close());
   };

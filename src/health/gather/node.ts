@@ -39,7 +39,7 @@ const READERS: Readers<NodeSource> = {
   'kernel settings': readSysctls,
   "the kubelet's DNS settings": readKubeletDns,
   mounts: async ({ session, options }) => ({
-    mounts: (await session.mounts(options)).filter(({ mountedOn }) => /^\/var(\/mnt\/[^/]+)?$/.test(mountedOn)),
+    mounts: (await session.mounts(options)).filter(isDataMount),
   }),
   async config({ session, options, onSecrets }) {
     onSecrets(secretsIn((await readActiveMachineConfig(session, options))?.text ?? ''));
@@ -109,4 +109,9 @@ const kubeletDnsKind = defineKind({
 
 async function readKubeletDns({ session, options }: NodeSource): Promise<Partial<NodeReadings>> {
   return optional('podDns', await readOne(session, kubeletDnsKind, undefined, options));
+}
+
+/** True for EPHEMERAL and the user volumes, the file systems that can fill up. */
+export function isDataMount({ mountedOn }: { readonly mountedOn: string }): boolean {
+  return /^\/var(\/mnt\/[^/]+)?$/.test(mountedOn);
 }

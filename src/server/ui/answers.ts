@@ -102,7 +102,7 @@ export class ViewApi {
     const nodes = view.nodes.map((node) =>
       node.macs.length > 0 ? node : { ...node, macs: this.#history.macs(name, node.name) },
     );
-    return { ...view, nodes };
+    return { ...view, nodes, notes: this.#history.withStartTimes(name, view.notes) };
   }
 
   alerts(name: string): model.AlertsView {
@@ -170,7 +170,8 @@ export class ViewApi {
           .get([name, node], NODE_CACHE_MS, read)
           .catch((reason: unknown) => ({ unread: [messageOf(reason)] }))
       : { unread: [] };
-    return nodeView(poll, seen, details);
+    const view = nodeView(poll, seen, details);
+    return { ...view, notes: this.#history.withStartTimes(name, view.notes) };
   }
 
   async log(name: string, node: string, log: string | undefined): Promise<model.LogView> {

@@ -79,8 +79,8 @@ export function nodesOf({ name: cluster, spec, poll: result }: ClusterState): re
   }));
 }
 
-export function causeNote({ severity, summary, remedy }: Cause): Note {
-  return { tone: severity === 'error' ? 'bad' : 'warning', text: summary, hint: remedy };
+export function causeNote({ severity, summary, remedy, rule, nodes }: Cause): Note {
+  return { tone: severity === 'error' ? 'bad' : 'warning', text: summary, hint: remedy, cause: { rule, nodes } };
 }
 
 /** The tiles of the overview already show that the file has a newer Talos. */
@@ -313,6 +313,7 @@ export function doctorView(at: number, causes: readonly Cause[], unread: readonl
     causes: causes.map((cause) => ({
       tone: cause.severity === 'error' ? 'bad' : 'warning',
       rule: cause.rule,
+      nodes: cause.nodes,
       text: textOf(cause),
       why: cause.why,
       evidence: cause.evidence,

@@ -4,7 +4,7 @@ import type { ClusterState, WatchEvent } from '../../app/watch/state.ts';
 import type { Clock } from '../../base/system.ts';
 import { valueOf } from '../../observe/facts/observation.ts';
 import { nextAlertState, without, type Alert, type AlertState } from '../alerts/alert.ts';
-import type { AlertsView, AlertView } from './model.ts';
+import type { AlertsView, AlertView, Note } from './model.ts';
 import { mergeDriftAlerts } from '../alerts/formats.ts';
 import { groupBy } from '../../base/node-names.ts';
 
@@ -54,6 +54,20 @@ export class ViewHistory {
     const active = [...firing.values(), ...pending.values()].toReversed();
     const groups = [active, ...groupBy(ended, ({ endedAt }) => endedAt).values()];
     return { watchedSince, alerts: groups.flatMap(mergeDriftAlerts).map(viewOf) };
+  }
+
+  /** Adds to each note about a cause when the first alert for it began. */
+  withStartTimes(cluster: string, notes: readonly Note[]): readonly Note[] {
+    const { watchedSince, firing, pending } = this.#historyFor(cluster);
+    const byRule = groupBy([...firing.values(), ...pending.values()], ({ cause }) => cause);
+    return notes.map((note) => {
+      const { cause } = note;
+      const alerts =
+        cause && byRule.get(cause.rule)?.filter(({ node }) => node === undefined || cause.nodes.includes(node));
+      if (alerts === undefined || alerts.length === 0) return note;
+      const since = Math.min(...alerts.map((alert) => alert.since));
+      return { ...note, began: { since, mayBeOlder: since <= watchedSince } };
+    });
   }
 
   /** The MACs that the node reported when it last answered. */

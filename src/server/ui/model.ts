@@ -16,6 +16,15 @@ export interface Note {
   readonly tone: Tone;
   readonly text: string;
   readonly hint?: string | undefined;
+  /** Set if the note reports a cause, which the doctor and the alerts report too. */
+  readonly cause?: CauseId;
+  /** When the alert for that cause began. */
+  readonly began?: Pick<AlertView, 'since' | 'mayBeOlder'> | undefined;
+}
+
+export interface CauseId {
+  readonly rule: string;
+  readonly nodes: readonly string[];
 }
 
 export interface FleetView {
@@ -115,6 +124,8 @@ export interface NodeUsage {
   readonly memory: Share | undefined;
   /** The size and quota of the node's etcd database. */
   readonly etcd: Share | undefined;
+  /** The fullest of `/var` and the user volumes. */
+  readonly disk: (Share & { readonly mountedAt: string }) | undefined;
 }
 
 export interface Share {
@@ -137,6 +148,7 @@ export interface DoctorView {
   readonly causes: readonly {
     readonly tone: Tone;
     readonly rule: string;
+    readonly nodes: readonly string[];
     readonly text: string;
     readonly why: string;
     readonly evidence: readonly string[];
@@ -236,6 +248,8 @@ export interface RunSummary extends Badge {
   /** The commit that `watch --git --apply` has run. */
   readonly commit: string | undefined;
   readonly command: string;
+  /** The headline of its first plan. Undefined before there is one, and in older journals. */
+  readonly title: string | undefined;
   readonly startedAt: number;
   /** The time of the run's last event. Undefined while the run is in progress. */
   readonly endedAt: number | undefined;

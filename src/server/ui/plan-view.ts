@@ -6,9 +6,10 @@ import { effectOf } from '../../app/views/plan-settings.ts';
 import { namesIn, type PlanViewInput } from '../../app/views/plan-view-input.ts';
 import type { PollResult } from '../../app/watch/state.ts';
 import { roughDuration } from '../../base/duration.ts';
-import { groupBy } from '../../base/node-names.ts';
+import { groupBy, nodeNames } from '../../base/node-names.ts';
 import { counted } from '../../base/plural.ts';
 import { shellWord } from '../../base/shell-word.ts';
+import { applyConfig } from '../../lifecycle/bring-up/index.ts';
 import {
   awaitedNodes,
   barringFindings,
@@ -17,16 +18,37 @@ import {
   pendingDifferences,
   sends,
   type Impact,
+  type Plan,
+  type Step,
 } from '../../lifecycle/core/index.ts';
 import { valueOf } from '../../observe/facts/observation.ts';
 import { withContentShown, type ConfigDifference } from '../../observe/machine-config/diff.ts';
 import type { Badge, Difference, Note, PlanView, Row, Tone } from './model.ts';
 import { memoizeByObject } from '../../base/once.ts';
 
+/** Nodes of the cluster that do not answer. Their steps are only a precaution: they install a machine that comes back blank. */
+function silentNodes({ steps }: Plan): readonly string[] {
+  return applyConfig.among(steps).flatMap(({ node, args }) => (args.mayRun === true ? node : []));
+}
+
+/** The steps that a known difference from the file needs. Nothing is known of a silent node, nor of a cluster whose API is silent too. */
+function neededSteps({ plan, observation }: PollResult): readonly Step[] {
+  const silent = silentNodes(plan);
+  if (silent.length === 0) return plan.steps;
+  const known = plan.steps.filter(({ node }) =>
+    node === undefined ? observation.kubernetes.kind === 'read' : !silent.includes(node),
+  );
+  return known.some(({ impact }) => impact !== 'none') ? known : [];
+}
+
 /** Shows `in sync` only if every node was compared. */
-export function planBadge({ plan, observation }: PollResult): Badge {
-  if (plan.steps.length > 0) return { word: `${counted(plan.steps.length, 'step')} to run`, tone: 'warning' };
+export function planBadge(result: PollResult): Badge {
+  const { plan, observation } = result;
+  const needed = neededSteps(result);
+  if (needed.length > 0) return { word: `${counted(needed.length, 'step')} to run`, tone: 'warning' };
   if (plan.held !== undefined) return { word: 'waits for its window', tone: 'warning' };
+  if (plan.steps.length > 0 && pendingDifferences(plan).length === 0)
+    return { word: `${nodeNames(silentNodes(plan))} not compared`, tone: 'idle' };
   if (!isEmpty(plan))
     return {
       word: `${counted(new Set(pendingDifferences(plan).map(({ node }) => node)).size, 'node')} with drift`,
@@ -42,10 +64,11 @@ export const planView = memoizeByObject((result: PollResult): PlanView => {
   const { plan, spec: cluster, observation } = result;
   const input: PlanViewInput = { plan, cluster, observation, isVerbose: true };
   const hasSteps = plan.steps.length > 0;
+  const [{ tone }, silent] = [planBadge(result), silentNodes(plan)];
   const tones = { error: 'bad', warning: 'warning', notice: 'idle' } as const;
   return {
-    headline: headlineOf(input),
-    tone: planBadge(result).tone,
+    headline: tone === 'idle' && hasSteps ? silentHeadline(silent) : headlineOf(input),
+    tone,
     duration: hasSteps && awaitedNodes(plan.steps).length === 0 ? roughDuration(plan.estimateMs) : undefined,
     command: hasSteps ? `ichor apply --file ${shellWord(cluster.file)}` : undefined,
     outcomes: outcomeRows(input).map(({ change, names, text, note }) => ({ change, label: names, text, note })),
@@ -55,7 +78,10 @@ export const planView = memoizeByObject((result: PollResult): PlanView => {
       number: index + 1,
       node: step.node ?? 'cluster',
       text: kindOf(step).describe(step),
-      impact: { word: step.impact, tone: impactTone(step.impact) },
+      impact:
+        silent.includes(step.node ?? '') && impactTone(step.impact) === 'bad'
+          ? { word: 'only if blank', tone: 'idle' }
+          : { word: step.impact, tone: impactTone(step.impact) },
       reason: `${step.reason.fact}${step.reason.spec === undefined ? '' : ` (${step.reason.spec})`}`,
     })),
     notes: plan.findings
@@ -71,6 +97,10 @@ export const planView = memoizeByObject((result: PollResult): PlanView => {
 function headlineOf(input: PlanViewInput): string {
   if (input.plan.steps.length > 0) return planHeadline(input).replace(/^./, (first) => first.toUpperCase());
   return isEmpty(input.plan) ? emptyPlanText(input) : 'Nothing runs now, but the cluster differs from the file.';
+}
+
+function silentHeadline(silent: readonly string[]): string {
+  return `No change is known. ${nodeNames(silent)} cannot be compared with the file now.`;
 }
 
 function impactTone(impact: Impact): Tone {

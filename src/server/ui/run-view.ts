@@ -12,6 +12,7 @@ import type { Badge, BootsView, Lane, RunSummary, RunView, Span } from './model.
 /** The first and the last event of a run. */
 export interface RunBounds {
   readonly first: RunEvent & { readonly kind: 'run-started' };
+  readonly title: string | undefined;
   readonly last: Pick<RunEvent, 'time' | 'seq'>;
   /** The time of the last new event, on this process's clock. The run's own clock may differ. */
   readonly lastActivityAt: number;
@@ -30,15 +31,25 @@ const ENDINGS: Readonly<Partial<Record<RunExit, Badge>>> = {
   130: { word: 'stopped', tone: 'idle' },
 };
 
+/** The first plan with steps is the one that was approved; later ones hold what is left of it. */
+export function runTitle(events: readonly RunEvent[]): string | undefined {
+  const plans = events.filter((event) => event.kind === 'plan');
+  const approved = plans.find(({ plan }) => plan.steps.length > 0);
+  if (approved !== undefined) return approved.title?.replace(/^./, (first) => first.toUpperCase());
+  const isDone = events.some((event) => event.kind === 'run-finished' && event.exit === 0);
+  return plans.length > 0 && isDone ? 'No changes' : undefined;
+}
+
 /** Runs hold an exclusive lock, so an unfinished run is dead once a newer one has started. */
 export function runSummary(
-  { first, last, finished, lastActivityAt, shiftMs }: RunBounds,
+  { first, title, last, finished, lastActivityAt, shiftMs }: RunBounds,
   now: number,
   isNewest: boolean,
 ): RunSummary {
   const head = {
     id: first.runId,
     command: first.command,
+    title,
     commit: first.commit && shortCommit(first.commit),
     startedAt: first.time + shiftMs,
   };

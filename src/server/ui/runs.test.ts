@@ -63,3 +63,20 @@ test("a simulated run whose clock is an hour behind is shown in the reader's tim
     lanes: [{ name: 'cp-1', spans: [{ from: clock.now(), to: undefined }] }],
   });
 });
+
+const STEP = { v: 1, id: 'reach-node/cp-1', kind: 'reach-node', node: 'cp-1', args: {} };
+const planned = (steps: readonly object[], title?: string) => ({ plan: { steps }, ...(title && { title }) });
+
+test.each([
+  ['its first plan', [planned([STEP], 'upgrade Talos'), planned([STEP], 'wait'), planned([])], 0, 'Upgrade Talos'],
+  ['an empty plan', [planned([])], 0, 'No changes'],
+  ['a plan that a refusal has emptied', [planned([])], 4, undefined],
+  ['the journal of an earlier Ichor', [planned([STEP]), planned([])], 0, undefined],
+])("a run's title, for %s", async (_, plans, exit, title) => {
+  const { reader, write } = journaled();
+  await write('a', 'run-started', { command: 'ichor apply' });
+  for (const plan of plans) await write('a', 'plan', plan);
+  await write('a', 'run-finished', { exit });
+
+  expect((await reader.list('home')).runs).toMatchObject([{ command: 'ichor apply', title }]);
+});

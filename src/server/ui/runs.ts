@@ -8,7 +8,7 @@ import { bindEvent } from '../../lifecycle/subjects.ts';
 import type { Journal } from '../../store/journal.ts';
 import type { RunSummary, RunsView, RunView } from './model.ts';
 import { ExpiringCache } from './recent.ts';
-import { RunViewBuilder, runSummary, type RunBounds } from './run-view.ts';
+import { RunViewBuilder, runSummary, runTitle, type RunBounds } from './run-view.ts';
 
 const MAX_RUNS = 100;
 const JOURNAL_CACHE_MS = 700;
@@ -96,7 +96,9 @@ export class RunReader {
     if (first === undefined || last === undefined) return null;
     const finished = events.findLast((event) => event.kind === 'run-finished');
     const ends =
-      first.kind === 'run-started' ? { first, finished, ...this.#timesOf(last, before, finished === undefined) } : null;
+      first.kind === 'run-started'
+        ? { first, title: runTitle(events), finished, ...this.#timesOf(last, before, finished === undefined) }
+        : null;
     known.set(id, ends);
     return ends;
   }
@@ -105,7 +107,7 @@ export class RunReader {
     { time, seq }: RunEvent,
     before: RunBounds | undefined,
     isOpen: boolean,
-  ): Omit<RunBounds, 'first' | 'finished'> {
+  ): Omit<RunBounds, 'first' | 'title' | 'finished'> {
     const [last, now] = [{ time, seq }, this.#clock.now()];
     // In a simulation, each process has its own clock, which starts at the real time and then runs faster.
     if (before === undefined)

@@ -1,6 +1,7 @@
-/** Load, memory, uptime and etcd's size for the page, and a node's pods. */
+/** Load, memory, disk space, uptime and etcd's size for the page, and a node's pods. */
 import type { NodeLoad, NodePods } from '../../app/nodes/node-usage.ts';
 import type { PollResult } from '../../app/watch/state.ts';
+import { isDataMount } from '../../health/gather/node.ts';
 import type { NodeUsage, PodsView, UsageView } from './model.ts';
 
 /** Limits load queries, so that an open page does not double the cost of watching a large cluster. */
@@ -16,7 +17,7 @@ export function nodesToQueryForLoad({ evidence }: PollResult): readonly string[]
 
 export function usageView(result: PollResult, loads: ReadonlyMap<string, NodeLoad | undefined>): UsageView {
   const { nodes } = result.evidence;
-  const text = `Load and uptime are read from at most ${MAX_LOAD_QUERIES} nodes. For any other node, open its page.`;
+  const text = `Load and disk space are read from at most ${MAX_LOAD_QUERIES} nodes. For any other node, open its page.`;
   return {
     nodes: nodes
       .filter(({ reached }) => reached.kind === 'secure')
@@ -36,7 +37,19 @@ export function nodeUsage({ evidence }: PollResult, name: string, load: NodeLoad
     uptimeMs: load?.uptimeMs,
     memory: memory && { usedBytes: memory.totalBytes - memory.availableBytes, totalBytes: memory.totalBytes },
     etcd: etcd && config && { usedBytes: etcd.sizeBytes, totalBytes: config.etcdQuotaBytes },
+    disk: fullestVolume(load),
   };
+}
+
+function fullestVolume(load: NodeLoad | undefined): NodeUsage['disk'] {
+  return load?.mounts
+    ?.filter((mount) => isDataMount(mount) && mount.sizeBytes > 0)
+    .map(({ mountedOn, sizeBytes, availableBytes }) => ({
+      mountedAt: mountedOn,
+      usedBytes: sizeBytes - availableBytes,
+      totalBytes: sizeBytes,
+    }))
+    .toSorted((left, right) => right.usedBytes / right.totalBytes - left.usedBytes / left.totalBytes)[0];
 }
 
 export function podsView({ count, unready }: NodePods, now: number): PodsView {
