@@ -269,6 +269,18 @@ process.stdout.write(JSON.stringify(listing));
     expect(createHash('sha256').update(onStick).digest('hex')).toBe(written.sha256);
   });
 
+  it('needs neither a cluster file nor a node', async () => {
+    await sandbox.run(['image', 'download', 'cp-1', '--to', 'talos.iso']);
+    rmSync(sandbox.path('cluster.yaml'));
+
+    const words = ['--device', device, '--image', 'talos.iso', '--confirm', nameOf(device), '--output', 'json'];
+    const { code, stdout, stderr } = await sandbox.run(['image', 'usb', ...words], env);
+
+    expect(code, stderr).toBe(0);
+    expect(JSON.parse(stdout)).toMatchObject({ node: 'amd64', sha256: sha256(sandbox.path('talos.iso')) });
+    expect(stderr).not.toContain('plain Talos');
+  });
+
   // @proves S0-43
   it('asks for the name of the device, and writes nothing when it is another', async () => {
     await sandbox.run(['image', 'download', 'cp-1', '--to', 'talos.iso']);

@@ -85,7 +85,7 @@ export async function runExplainImage(this: IchorContext, flags: ImageFlags): Pr
 }
 
 export async function runUrls(this: IchorContext, flags: ImageFlags): Promise<void> {
-  const { cluster, nodes } = await selectImages(this, flags.file, flags.node);
+  const { cluster, nodes } = await selectImages(this, flags, flags.node);
   const images = planImages(cluster, nodes);
   if (flags.output === 'json') {
     printJson(this, {

@@ -13,13 +13,19 @@ import { say } from '../../output.ts';
 
 const PLAIN_NAMES = Object.keys(PLAIN_IMAGES);
 
+interface ImageSource {
+  readonly file?: string;
+  /** The user's own image file, which is used in place of the selected image. */
+  readonly image?: string;
+}
+
 /**
  * Whoever names a file or a node, or has a cluster file under another name, means that cluster. They get an error, since a plain image
  * would lack their extensions and version.
  */
 export async function selectImages(
   context: IchorContext,
-  file: string | undefined,
+  { file, image }: ImageSource,
   names: readonly string[] = [],
 ): Promise<{ readonly cluster: Cluster; readonly nodes: readonly NodeSpec[] }> {
   const { cwd } = context;
@@ -35,20 +41,22 @@ export async function selectImages(
   const cluster = await plainImageCluster();
   const chosen = isUnnamed ? [DEFAULT_PLAIN_IMAGE] : names;
   const others = PLAIN_NAMES.filter((name) => !chosen.includes(name)).join(', ');
-  say(context, `There is no cluster file, so this is plain Talos ${cluster.talos} for ${chosen.join(', ')}.`);
-  if (isUnnamed) say(context, `For another image, add one of ${others}.`);
+  if (image === undefined) {
+    say(context, `There is no cluster file, so the image is plain Talos ${cluster.talos} for ${chosen.join(', ')}.`);
+    if (isUnnamed) say(context, `For another one, add one of ${others}.`);
+  }
   return { cluster, nodes: selectNodes(cluster, chosen) };
 }
 
 /** Like `selectImages`, for a command that takes one image. With a cluster file, the node must be named. */
 export async function selectImage(
   context: IchorContext,
-  file: string | undefined,
+  source: ImageSource,
   name: string | undefined,
 ): Promise<{ readonly cluster: Cluster; readonly node: NodeSpec }> {
-  const { cluster, nodes } = await selectImages(context, file, name === undefined ? [] : [name]);
+  const { cluster, nodes } = await selectImages(context, source, name === undefined ? [] : [name]);
   const [node] = nodes;
-  if (node !== undefined && (name !== undefined || !hasClusterFile(context, file))) return { cluster, node };
+  if (node !== undefined && (name !== undefined || !hasClusterFile(context, source.file))) return { cluster, node };
   throw new IchorError('invalid-input', `no node of ${cluster.file} was named`, {
     hint: `Add one of ${nodes.map((one) => one.name).join(', ')}.`,
   });

@@ -27,7 +27,7 @@ const execute = promisify(execFile);
 const run: RunProgram = async (command, args) => (await execute(command, [...args], { maxBuffer: 2 ** 24 })).stdout;
 
 export async function runUsb(this: IchorContext, flags: UsbFlags, name?: string): Promise<void> {
-  const { cluster, node } = await selectImage(this, flags.file, name);
+  const { cluster, node } = await selectImage(this, flags, name);
   const devices = await readBlockDevices(run);
   if (flags.device === undefined) return listDevices(this, flags, devices);
   const device = devices.find(({ path }) => path === flags.device);
