@@ -16,6 +16,7 @@ export async function drawWebView(path: string): Promise<void> {
   ]);
   const env = { ICHOR_WORLD: simulator.world };
   const applied = await sandbox.run(['apply', '--yes'], env);
+  await sandbox.run(['backup', '--plaintext'], env);
   await simulator.command({ machine: 'w-2', power: 'off' });
   const ui = sandbox.start(['ui', '--listen', '127.0.0.1:0', '--interval', '60'], env);
   try {
