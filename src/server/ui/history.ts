@@ -3,7 +3,7 @@ import { problemsOf } from '../../app/watch/problems.ts';
 import type { ClusterState, WatchEvent } from '../../app/watch/state.ts';
 import type { Clock } from '../../base/system.ts';
 import { valueOf } from '../../observe/facts/observation.ts';
-import { nextAlertState, without, type Alert, type AlertState } from '../alerts/alert.ts';
+import { keyOf, nextAlertState, without, type Alert, type AlertState } from '../alerts/alert.ts';
 import type { AlertsView, AlertView, Note } from './model.ts';
 import { mergeDriftAlerts } from '../alerts/formats.ts';
 import { groupBy } from '../../base/node-names.ts';
@@ -16,6 +16,8 @@ const MIN_RECORDED_DURATION_MS = 60_000;
 interface ClusterHistory extends AlertState {
   readonly watchedSince: number;
   readonly ended: readonly (Alert & { readonly endedAt: number })[];
+  /** The rule that explains each alert now. A firing alert itself keeps the cause that it began with. */
+  readonly causes: ReadonlyMap<string, string | undefined>;
   readonly macs: ReadonlyMap<string, readonly string[] | undefined>;
 }
 
@@ -58,8 +60,8 @@ export class ViewHistory {
 
   /** Adds to each note about a cause when the first alert for it began. */
   withStartTimes(cluster: string, notes: readonly Note[]): readonly Note[] {
-    const { watchedSince, firing, pending } = this.#historyFor(cluster);
-    const byRule = groupBy([...firing.values(), ...pending.values()], ({ cause }) => cause);
+    const { watchedSince, firing, pending, causes } = this.#historyFor(cluster);
+    const byRule = groupBy([...firing.values(), ...pending.values()], (alert) => causes.get(keyOf(alert)));
     return notes.map((note) => {
       const { cause } = note;
       const alerts =
@@ -82,6 +84,7 @@ export class ViewHistory {
         firing: new Map(),
         pending: new Map(),
         ended: [],
+        causes: new Map(),
         macs: new Map(),
       }
     );
@@ -90,9 +93,10 @@ export class ViewHistory {
   #update(state: ClusterState): void {
     const now = this.#clock.now();
     const before = this.#historyFor(state.name, now);
+    const problems = problemsOf(state);
     const { firing, pending } = nextAlertState(before, {
       state,
-      problems: problemsOf(state),
+      problems,
       now,
       afterMs: MIN_RECORDED_DURATION_MS,
     });
@@ -105,6 +109,7 @@ export class ViewHistory {
       firing,
       pending,
       ended: ended.slice(0, MAX_RESOLVED_ALERTS),
+      causes: new Map(problems.map((problem) => [keyOf(problem), problem.cause])),
       macs: new Map(macs ?? before.macs),
     });
   }
