@@ -82,9 +82,10 @@ async function serveGit(lab: Lab): Promise<string> {
   return `127.0.0.1:${typeof address === 'object' ? address?.port : ''}`;
 }
 
-/** This network has no way out, so the file gets its mirror, its images and a local manifest of Flux. */
-async function addLabSettings(lab: Lab, { patches, podImages }: ClusterFile): Promise<void> {
+/** This network has no way out, so the file gets its mirror, its name server, its images and a local manifest of Flux. */
+async function addLabSettings(lab: Lab, { patches, podImages, network }: ClusterFile): Promise<void> {
   const file = { ...parse(lab.readFile(FILE)), patches, podImages };
+  file.network.nameservers = network['nameservers'];
   if (lab.isReal) {
     lab.writeFile('ops/flux.yaml', await fluxManifest());
     file.gitops.flux = { ...file.gitops.flux, version: undefined, manifests: ['flux.yaml'] };
