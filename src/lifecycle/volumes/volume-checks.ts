@@ -35,11 +35,12 @@ export function volumeFindings(cluster: Cluster, installing: InstallingNode): re
   if (observed.reached.kind === 'secure') return installDiskMoved(installing);
   if (observed.reached.kind !== 'maintenance') return [];
   const target = installTarget(config, observed, disks);
+  const { address } = observed.reached;
   return [
     ...existingInstallFindings(node, observed, target),
     ...(target === undefined ? [] : sizeFindings(cluster, node, target)),
     ...budgetFindings(node, disks, target),
-    ...declaredVolumes(config).flatMap((volume) => selectorFindings(node, volume, { disks, target })),
+    ...declaredVolumes(config).flatMap((volume) => selectorFindings(node, volume, { disks, target, address })),
     ...userDiskFindings(installing, disks),
   ];
 }
@@ -144,12 +145,14 @@ function budgetFindings(
 interface MachineDisks {
   readonly disks: readonly ObservedDisk[];
   readonly target: ObservedDisk | undefined;
+  /** Where the machine waits in maintenance mode. */
+  readonly address: string;
 }
 
 function selectorFindings(
   node: NodeSpec,
   volume: DeclaredVolume,
-  { disks, target }: MachineDisks,
+  { disks, target, address }: MachineDisks,
 ): readonly VolumeFinding[] {
   const { kind, match, document } = volume;
   if (kind === 'system' || match === undefined) return [];
@@ -194,7 +197,7 @@ function selectorFindings(
         what,
         volume,
         disks.find(({ devPath }) => devPath === resolved.disk.devPath),
-        target,
+        { target, address },
       );
     case 'unknown':
       return [];
@@ -205,7 +208,7 @@ function chosenDiskFindings(
   what: string,
   volume: DeclaredVolume,
   taken: ObservedDisk | undefined,
-  target: ObservedDisk | undefined,
+  { target, address }: Omit<MachineDisks, 'disks'>,
 ): readonly VolumeFinding[] {
   const isWholeDisk = volume.type === 'disk';
   if (isWholeDisk && taken !== undefined && taken === target)
@@ -222,7 +225,7 @@ function chosenDiskFindings(
     {
       ...byRule('volume-disk-foreign'),
       message: `${what} would be created on ${taken.devPath}, which holds ${taken.foreign.join(', ')}`,
-      hint: `Talos does not create a volume over other data. To erase that data, run \`talosctl wipe disk ${shellWord(taken.name)} --insecure -n ADDRESS\`.`,
+      hint: `Install the node without this volume, and add it afterwards: Ichor then asks before it erases the disk. Or erase it now with \`talosctl wipe disk ${shellWord(taken.name)} --insecure -n ${address}\`.`,
     },
   ];
 }
