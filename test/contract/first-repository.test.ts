@@ -105,6 +105,8 @@ test.each<[string, Record<string, string>, number, string]>([
   [`--repo ${HTTPS} --token-file ${TOKEN}`, {}, 1, '--token-file'],
   ['--repo github.com/me/ops', {}, 1, 'not the URL'],
   ['--repo https://github.com/', {}, 1, 'names no repository'],
+  ['--repo https://github.com/me/ops/tree/main --public', {}, 1, 'a page in the repository'],
+  ['--repo https://git.example/a/b/ops/-/tree/main --public', {}, 1, 'a page in the repository'],
   ['--repo git@git.example:ops --public', {}, 1, 'deploy key'],
   ['--repo git@git.example:ops --known-hosts hosts', { hosts: `other ${HOST_KEY}` }, 1, 'no key of git.example'],
   [`--repo ${HTTPS} --token-file empty`, { empty: '\n' }, 1, 'not empty'],

@@ -30,6 +30,11 @@ export function parseRepositoryUrl(text: string): RepositoryUrl {
   if (path === '' || parsed.search !== '' || parsed.hash !== '')
     throw new IchorError('invalid-input', `the URL names no repository on ${parsed.hostname}`, { hint: FORMS });
   const { hostname: host, port } = parsed;
+  // GitLab's pages are below `/-/`, and a repository on GitHub has two parts.
+  if (path.includes('/-/') || (host === 'github.com' && path.split('/').length > 2))
+    throw new IchorError('invalid-input', 'that is the URL of a page in the repository', {
+      hint: 'Copy the URL that the server offers for cloning.',
+    });
   const username = parsed.username.replaceAll('%40', '@') || 'git';
   const login = protocol === 'ssh' ? `${parsed.username || 'git'}@` : '';
   const url = `${protocol}://${login}${parsed.host}${parsed.pathname.replace(/\/+$/, '')}`;
