@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { createColors } from 'picocolors';
 import type { Finding } from '../../spec/finding.ts';
-import { countFindings, renderFindings } from './findings.ts';
+import { countFindings, renderFindings, renderShortFindings } from './findings.ts';
 
 const at = (line: number) => ({ where: { file: 'f', line, column: 1 } });
 
@@ -37,4 +37,22 @@ test('a merged warning names each node once', () => {
   }));
 
   expect(renderFindings(findings, createColors(false))).toBe('warning: `a` is slow (also on b) [x]\n');
+});
+test('warnings of one rule give their hint and their stop once', () => {
+  const closes = (port: number) =>
+    ({
+      severity: 'warning',
+      rule: 'firewall-closes-port',
+      message: `${port}`,
+      hint: 'Open it.',
+      stops: ['a'],
+    }) as const;
+
+  const text = renderShortFindings([2379, 6443, 10_250].map(closes), createColors(false));
+
+  expect(text.match(/firewall-closes-port]|Open it|This stops/g)?.slice(2)).toEqual([
+    'firewall-closes-port]',
+    'Open it',
+    'This stops',
+  ]);
 });

@@ -1,4 +1,5 @@
 /** Formats findings with their severity, location, message, source excerpt and hint. */
+import { optional } from '../../base/record.ts';
 import { groupBy, replaceNodeName } from '../../base/node-names.ts';
 import { counted, plural } from '../../base/plural.ts';
 import type { Finding } from '../../spec/finding.ts';
@@ -58,7 +59,7 @@ function listOf(items: readonly (string | number)[]): string {
   return `${distinct.slice(0, MAX_LISTED).join(', ')}${more}`;
 }
 
-/** Formats warnings without source excerpts. If consecutive warnings share a hint, it is printed once. Errors are shown in full. */
+/** Formats warnings without source excerpts. If consecutive warnings share a hint, it is printed once, and so is the stop of their rule. Errors are shown in full. */
 export function renderShortFindings(findings: readonly Finding[], colours: Colours): string {
   return renderShort(mergeAcrossNodes(findings), colours);
 }
@@ -67,9 +68,14 @@ function renderShort(findings: readonly Finding[], colours: Colours): string {
   return findings
     .map((finding, index) => {
       if (finding.severity === 'error') return renderFinding(finding, colours);
-      const { frame: _, hint, ...short } = finding;
-      const nextHasSameHint = findings[index + 1]?.hint === hint && findings[index + 1]?.severity !== 'error';
-      return renderFinding(hint === undefined || nextHasSameHint ? short : { ...short, hint }, colours);
+      const { frame: _, hint, stops, ...short } = finding;
+      const next = findings[index + 1];
+      const sharesHint = next !== undefined && next.hint === hint && next.severity !== 'error';
+      const sharesStop = sharesHint && next.rule === finding.rule && next.stops !== undefined;
+      return renderFinding(
+        { ...short, ...(!sharesHint && optional('hint', hint)), ...(!sharesStop && optional('stops', stops)) },
+        colours,
+      );
     })
     .join('');
 }
