@@ -19,7 +19,7 @@ export function renderStatusScreen(screen: StatusScreen): string {
   const countsWorkloads = !isVerbose && observation.nodes.some(({ reached }) => reached.kind === 'unreachable');
   const lines = [
     countsWorkloads ? renderWorkloadLine(unreadyWorkloads) : undefined,
-    isVerbose ? undefined : renderAddonLine(observation),
+    isVerbose ? undefined : renderAddonLine(observation, countsWorkloads && unreadyWorkloads.length > 0),
     renderGitOps(observation, conditions),
     isHealthy(screen) ? colours.dim(DOCTOR_HINT) : undefined,
   ].flatMap((line) => (line === undefined ? [] : wrapText(line, screen.columns)));
