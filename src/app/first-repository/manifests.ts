@@ -1,5 +1,5 @@
 /** The Kubernetes objects of a first repository, as the text that its owner will read and edit. Pure. */
-import { SHOW_URL_LABEL } from '../../kubernetes/addons/applications.ts';
+import { SHOW_URL_LABEL } from '../../kubernetes/records.ts';
 import type { AddressPool } from './address-pool.ts';
 
 /** Holds all that Flux applies. Its key opens no file outside it. */

@@ -1,9 +1,7 @@
 /** Finds the URLs of the Services that ask to be shown. It believes only what the cluster reports. */
 import { map, number, objects, text } from '../objects.ts';
 import type { LiveObject, ObjectServer } from '../port.ts';
-
-/** The user's own label, from Git. Ichor only reads it. */
-export const SHOW_URL_LABEL = 'ichor.dev/show-url';
+import { SHOW_URL_LABEL } from '../records.ts';
 
 export interface Application {
   /** The name of its Service. */

@@ -1,5 +1,6 @@
 /** Around the install of the GitOps tool: what would keep its first sync from succeeding, and the applications that it brings. */
-import { readApplications, SHOW_URL_LABEL, type Application } from '../../kubernetes/addons/applications.ts';
+import { readApplications, type Application } from '../../kubernetes/addons/applications.ts';
+import { SHOW_URL_LABEL } from '../../kubernetes/records.ts';
 import type { PushState } from '../../base/git-history.ts';
 import { KUSTOMIZE_YAML, parseText } from '../../addons/git/parse.ts';
 import { fieldsOf } from '../../base/record.ts';
