@@ -34,7 +34,7 @@ describe('an accepted warning', () => {
 
     expect(await run(NAMELESS + accept('no-identity'), 'check', '--strict')).toEqual({
       code: 0,
-      stdout: 'cluster.yaml: homelab, 5 nodes: no findings (2 accepted)\n',
+      stdout: 'cluster.yaml: homelab, 5 nodes: no findings (1 accepted)\n',
       stderr: '',
     });
   });
