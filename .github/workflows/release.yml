@@ -1,4 +1,4 @@
-# A tag such as v0.4.0 runs the tests, pushes the container image, and makes a draft release with the executables and the npm package.
+# A tag such as v0.5.0 runs the tests, pushes the container image, and makes a draft release with the executables and the npm package.
 name: Release
 
 on:
