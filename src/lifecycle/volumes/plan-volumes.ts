@@ -215,10 +215,8 @@ export function planReady(work: VolumeWork, need: VolumeNeed): void {
 
 function volumeWaitReason({ volume, present }: VolumeNeed, { node }: NodeObservation): string {
   const size = volume.maxSizeBytes ?? volume.minSizeBytes;
-  const wanted =
-    size === undefined
-      ? ''
-      : ` with ${volume.maxSizeBytes === undefined ? 'at least ' : ''}${decimalAndBinarySize(size)}`;
+  const bound = volume.maxSizeBytes === undefined ? 'at least ' : '';
+  const wanted = size === undefined ? '' : ` with ${bound}${decimalAndBinarySize(size)}`;
   if (present === undefined) return `${volume.id}${wanted} is declared`;
   return `${volume.id} on ${node} is ${phaseText(present)}${present.error === undefined ? '' : `: ${present.error}`}`;
 }
