@@ -13,6 +13,8 @@ export interface ServerGeneration {
 }
 
 const CLOSE_GRACE_MS = 100;
+/** Node.js writes a reply over several event loop turns. A process that stalls uses up the grace period without taking any of them. */
+const CLOSE_GRACE_TURNS = 16;
 
 export interface DesiredListener {
   readonly key: string;
@@ -82,9 +84,7 @@ export class Listener {
     const leaving = [...this.#retired, ...(latest === undefined ? [] : [latest])];
     this.#retired = [];
     latest?.retire();
-    setTimeout(() => {
-      for (const generation of leaving) generation.destroy();
-    }, CLOSE_GRACE_MS).unref();
+    if (leaving.length > 0) setTimeout(() => destroyAfterTurns(leaving, CLOSE_GRACE_TURNS), CLOSE_GRACE_MS).unref();
   }
 
   async close(): Promise<void> {
@@ -133,6 +133,11 @@ export class Listener {
     this.#bound = '';
     for (const server of servers) server.close();
   }
+}
+
+function destroyAfterTurns(generations: readonly ServerGeneration[], turns: number): void {
+  if (turns > 0) setImmediate(() => destroyAfterTurns(generations, turns - 1));
+  else for (const generation of generations) generation.destroy();
 }
 
 function addressOf(server: Server | undefined): SocketAddress | undefined {
