@@ -15,6 +15,7 @@ import { createRedactor, secretValuesOf } from '../../src/secrets/redact.ts';
 import { ROUTES } from '../../src/server/ui/view.ts';
 import type { TalosNodeSession } from '../../src/talos-api/port.ts';
 import { runInProcess } from '../support/cli-in-process.ts';
+import { poll } from '../support/poll.ts';
 import { simulatedFleet, type CommandOptions, type SimulatedFleet } from '../support/simulated-fleet.ts';
 
 let fleet: SimulatedFleet;
@@ -378,6 +379,10 @@ test('a dead node is no pending change and no reinstall, but an edit beside it i
 
   const apply = own.start(`apply ${HOME} --yes --node node-0`);
   await own.clock.until(() => apply.exit() !== undefined);
-  const [run] = (await view.json('clusters/home/runs')).runs;
+  expect(apply.exit()).toBe(0);
+  // The view caches the journal for a moment of real time, and a fast computer ends the run within it. The page polls too.
+  const run = await poll('the finished run', async () =>
+    (await view.json('clusters/home/runs')).runs.find(({ word }) => word === 'done'),
+  );
   expect(run.title).toMatch(/^Change 1 setting|rack/);
 });
