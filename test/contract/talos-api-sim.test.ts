@@ -1,15 +1,14 @@
 /**
  * The Talos API contract against the simulator, over both transports and for every minor. One machine is configured and waits for its
- * etcd, the other is in maintenance. The world's time is moved by hand to there; then it flows as fast as the process gets its turns.
+ * etcd, the other is in maintenance. The world's time is moved by hand to there; then it flows in the background.
  */
-import { setImmediate as turn } from 'node:timers/promises';
 import { describe, expect, it } from 'vitest';
 import { createInProcessNetwork } from '../../src/sim/transports/in-process.ts';
 import { openSockets } from '../../src/sim/transports/sockets.ts';
 import { applyConfiguration } from '../../src/sim/machine/apply.ts';
 import { createSimulation, type Simulation } from '../../src/sim/simulation.ts';
 import { createVirtualClock, type VirtualClock } from '../../src/sim/virtual-clock.ts';
-import { wallClock } from '../../src/base/system.ts';
+import { sleep, wallClock } from '../../src/base/system.ts';
 import { poll } from '../support/poll.ts';
 import { createInProcessConnector } from '../support/talos-in-process.ts';
 import type { TalosConnector } from '../../src/talos-api/port.ts';
@@ -54,13 +53,16 @@ async function bench(talos: string): Promise<Bench> {
   return { clock, cluster, simulation, stop: flow(clock) };
 }
 
-/** Lets the world's time pass in the background; returns what stops it. */
+/**
+ * Lets the world's time pass in the background; returns what stops it. The rate has a bound, because a machine that waits for etcd reboots
+ * after 70 minutes: a fast computer must not get there while a test waits for a real deadline.
+ */
 function flow(clock: VirtualClock): () => void {
   let isFlowing = true;
   void (async () => {
     while (isFlowing) {
-      await clock.advance(20);
-      await turn();
+      await clock.advance(50);
+      await sleep(wallClock, 1);
     }
   })();
   return () => {
