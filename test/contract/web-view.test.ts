@@ -12,6 +12,7 @@ import { systemRandom } from '../../src/base/system.ts';
 import { createAuthority } from '../../src/pki/authority.ts';
 import { parseBundle } from '../../src/secrets/bundle.ts';
 import { createRedactor, secretValuesOf } from '../../src/secrets/redact.ts';
+import type { RunSummary } from '../../src/server/ui/model.ts';
 import { ROUTES } from '../../src/server/ui/view.ts';
 import type { TalosNodeSession } from '../../src/talos-api/port.ts';
 import { runInProcess } from '../support/cli-in-process.ts';
@@ -382,7 +383,7 @@ test('a dead node is no pending change and no reinstall, but an edit beside it i
   expect(apply.exit()).toBe(0);
   // The view caches the journal for a moment of real time, and a fast computer ends the run within it. The page polls too.
   const run = await poll('the finished run', async () =>
-    (await view.json('clusters/home/runs')).runs.find(({ word }) => word === 'done'),
+    (await view.json('clusters/home/runs')).runs.find(({ word }: RunSummary) => word === 'done'),
   );
   expect(run.title).toMatch(/^Change 1 setting|rack/);
 });
