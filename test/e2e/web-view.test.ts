@@ -152,6 +152,9 @@ describe.skipIf(isSkipped)('the web view in Chromium', () => {
   test('the overview reports the node that is off once, and fits one screen', async () => {
     await go('clusters/home');
 
+    // The last observation may be from the middle of the run above, with that run's notes.
+    await see('1 of 2 nodes ready');
+    await see(/\d+ steps to run/);
     await see('VIP 10.0.4.100 on cp-1');
     await see('1 of 1 healthy');
     await fold('Doctor').getByText('no further problem').waitFor();
@@ -160,8 +163,12 @@ describe.skipIf(isSkipped)('the web view in Chromium', () => {
       .waitFor();
     await fold('Alerts').getByText('1 active').waitFor();
     expect(await card('Nodes').innerText()).toMatch(/w-1\s+unreachable/);
-    expect((await page.locator('main').innerText()).match(/does not answer/g)).toHaveLength(1);
-    expect(await page.evaluate('document.documentElement.scrollHeight')).toBe(800);
+    // The parts of the page refresh one by one.
+    const overview = async () => ({
+      reports: (await page.locator('main').innerText()).match(/does not answer/g)?.length,
+      height: await page.evaluate('document.documentElement.scrollHeight'),
+    });
+    await expect.poll(overview, { timeout: 240_000 }).toEqual({ reports: 1, height: 800 });
     await inspect('cluster');
 
     await fold('Doctor').getByRole('heading').click();
