@@ -79,8 +79,9 @@ export function recordUpdateOwnership(before: Tree | undefined, after: Tree, { m
   const base = before ?? {};
   const present = fieldsOf(after);
   const changed = [...present].filter((field) => valueAt(base, field) !== valueAt(after, field));
-  const own = readManagedFields(after).find((entry) => entry.manager === manager && entry.operation === 'Update');
-  const others = readManagedFields(after)
+  const entries = readManagedFields(after);
+  const own = entries.find((entry) => entry.manager === manager && entry.operation === 'Update');
+  const others = entries
     .filter((entry) => entry !== own)
     .map((entry) => ({
       ...entry,
