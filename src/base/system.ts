@@ -19,6 +19,8 @@ export interface Clock {
 export interface Random {
   /** Returns `length` random bytes. All secrets are generated from these; the system's source is cryptographically strong. */
   bytes(length: number): Uint8Array;
+  /** Replaces the generation of an RSA key, which takes seconds. Returns PKCS#1 in DER. */
+  rsaKey?(): Uint8Array;
 }
 
 export const systemRandom: Random = { bytes: randomBytes };

@@ -24,7 +24,7 @@ export interface AuthorityOptions {
 }
 
 export async function createAuthority(options: AuthorityOptions): Promise<PemPair> {
-  const key = options.key ?? (await generateKey(options.algorithm));
+  const key = options.key ?? (await generateKey(options.algorithm, options.random));
   const signer = readPrivateKey(key);
   const crt = await signCertificate(
     {

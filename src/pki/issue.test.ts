@@ -3,16 +3,16 @@ import { readFileSync } from 'node:fs';
 import { createServer, connect, type TLSSocket } from 'node:tls';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { systemRandom } from '../base/system.ts';
 import { createAuthority } from './authority.ts';
 import { fingerprintOfDer, inspectCertificate, isIssuedBy, keyMatchesCertificate } from './inspect.ts';
 import { issueKubernetesClientCertificate, issueServerCertificate, issueTalosClientCertificate } from './issue.ts';
 import { toOpenSslPem } from './keys.ts';
 import type { PemPair } from './pem.ts';
+import { quickRandom } from '../../test/support/quick-random.ts';
 
 const bundleText = readFileSync(new URL('../../test/fixtures/secrets/d-contract-1.14.yaml', import.meta.url), 'utf8');
 const now = new Date('2026-03-01T10:00:00Z');
-const options = { now, random: systemRandom };
+const options = { now, random: quickRandom };
 let talos: PemPair;
 let kubernetes: PemPair;
 
@@ -79,7 +79,7 @@ describe('the Kubernetes admin certificate', () => {
 
 describe('server certificates', () => {
   test('are accepted in a mutual TLS handshake under the name they were issued for', async () => {
-    const live = { now: new Date(Date.now() - 60_000), random: systemRandom };
+    const live = { now: new Date(Date.now() - 60_000), random: quickRandom };
     const authority = await createAuthority({ algorithm: 'ed25519', organization: 'talos', ...live });
     const server = await issueServerCertificate(authority, {
       ...live,

@@ -79,7 +79,7 @@ export interface ServerOptions extends IssueOptions {
 }
 
 export async function issueServerCertificate(authority: PemPair, options: ServerOptions): Promise<PemPair> {
-  const { key: keyPem, publicKey } = await newKeyLike(authority);
+  const { key: keyPem, publicKey } = await newKeyLike(authority, options.random);
   const crt = await issueForPublicKey(authority, publicKey, options);
   return { crt, key: keyPem };
 }
@@ -124,13 +124,16 @@ interface Leaf extends Pick<CertificateContent, 'notBefore' | 'notAfter' | 'dnsN
 }
 
 async function issue(authority: PemPair, leaf: Leaf): Promise<PemPair> {
-  const { key, publicKey } = await newKeyLike(authority);
+  const { key, publicKey } = await newKeyLike(authority, leaf.random);
   return { crt: await signLeaf(authority, publicKey, leaf), key };
 }
 
 /** Generates a leaf key with the same algorithm as the CA's key (siderolabs/crypto x509.NewKeyPair). */
-async function newKeyLike(authority: PemPair): Promise<{ readonly key: string; readonly publicKey: Uint8Array }> {
-  const key = await generateKey(algorithmOf((await readSigner(authority)).key));
+async function newKeyLike(
+  authority: PemPair,
+  random: Random,
+): Promise<{ readonly key: string; readonly publicKey: Uint8Array }> {
+  const key = await generateKey(algorithmOf((await readSigner(authority)).key), random);
   return { key, publicKey: publicKeyDer(readPrivateKey(key)) };
 }
 

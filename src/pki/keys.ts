@@ -7,6 +7,7 @@ import { promisify } from 'node:util';
 import { IchorError } from '../base/errors.ts';
 import { firstPemBlock, renderPem } from './pem.ts';
 import { isSoundRsa } from './rsa-numbers.ts';
+import type { Random } from '../base/system.ts';
 
 export type KeyAlgorithm = 'ed25519' | 'ecdsa-p256' | 'rsa-4096';
 
@@ -18,7 +19,7 @@ const publicKeyEncoding = { type: 'spki', format: 'der' } as const;
  * Generates a private key as PEM. Only RSA is slow enough to need the thread pool. Other keys are generated synchronously, because the
  * simulator's clock cannot see thread pool work, and would jump to the next deadline while a session waits for its client key.
  */
-export async function generateKey(algorithm: KeyAlgorithm): Promise<string> {
+export async function generateKey(algorithm: KeyAlgorithm, random: Random): Promise<string> {
   switch (algorithm) {
     case 'ed25519': {
       const { privateKey } = generateKeyPairSync('ed25519', {
@@ -36,6 +37,7 @@ export async function generateKey(algorithm: KeyAlgorithm): Promise<string> {
       return renderPem('EC PRIVATE KEY', privateKey);
     }
     case 'rsa-4096': {
+      if (random.rsaKey) return renderPem('RSA PRIVATE KEY', random.rsaKey());
       const { privateKey } = await generate('rsa', { modulusLength: 4096 });
       return renderPem('RSA PRIVATE KEY', privateKey.export({ type: 'pkcs1', format: 'der' }));
     }

@@ -46,7 +46,7 @@ export async function beginBundle(options: GenerateBundleOptions): Promise<Pendi
   const contract = bundleContract(options.talos);
   const given = options.certs ?? {};
   const keyOf = async (kind: BundleContract['serviceAccountKey']): Promise<{ readonly key: string }> =>
-    given.k8sserviceaccount ?? { key: encodePem(await generateKey(kind)) };
+    given.k8sserviceaccount ?? { key: encodePem(await generateKey(kind, random)) };
   const serviceAccount = keyOf(options.serviceAccountKey ?? contract.serviceAccountKey);
   const elliptic = async (organization?: string): Promise<BundleCertificate> =>
     encodePair(

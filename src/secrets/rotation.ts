@@ -45,7 +45,7 @@ async function newSecret(
     return { key: Buffer.from(random.bytes(32)).toString('base64') };
   const { key, crt } = currentSecret(bundle, name);
   const algorithm = algorithmOf(readPrivateKey(decodePem(key)));
-  if (crt === undefined) return { key: encodePem(await generateKey(algorithm)) };
+  if (crt === undefined) return { key: encodePem(await generateKey(algorithm, random)) };
   const [organization] = inspectCertificate(decodePem(crt)).organization;
   // Give the new CA a unique name: both CAs are trusted during the rotation, and TLS libraries look up issuers by name.
   const commonName = `${name}-${Buffer.from(random.bytes(4)).toString('hex')}`;

@@ -4,9 +4,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { runCommandLine } from '../../src/cli/application.ts';
 import type { IchorContext } from '../../src/cli/context.ts';
-import { systemRandom } from '../../src/base/system.ts';
 import { say } from '../../src/cli/output.ts';
 import { createRedactor } from '../../src/secrets/redact.ts';
+import { quickRandom } from './quick-random.ts';
 
 export interface CommandResult {
   readonly code: number;
@@ -64,7 +64,7 @@ export function silentContext(
     env,
     cwd: folder,
     homeDir: folder,
-    random: systemRandom,
+    random: quickRandom,
     redactor: createRedactor(),
     signal: new AbortController().signal,
     say: (text) => say(context, text),

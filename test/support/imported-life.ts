@@ -5,7 +5,6 @@ import { expect, vi } from 'vitest';
 import { isMap, isSeq, parseDocument } from 'yaml';
 import { importConfigs, type ImportTools } from '../../src/app/import/from-configs.ts';
 import { readCluster, type ClusterAccess } from '../../src/app/import/read-cluster.ts';
-import { systemRandom } from '../../src/base/system.ts';
 import { verifyCluster } from '../../src/app/project/verify.ts';
 import { createInProcessNetwork } from '../../src/sim/transports/in-process.ts';
 import { readBootedImage } from '../../src/talos-api/resources/extensions.ts';
@@ -14,6 +13,7 @@ import { operatorWorld, type OperatorWorld, type WorldOptions } from './example-
 import { definitionOf, type ForeignCluster, type ForeignMachine } from './foreign-cluster.ts';
 import { createInProcessKubernetesConnector } from './kubernetes-in-process.ts';
 import { createInProcessConnector } from './talos-in-process.ts';
+import { quickRandom } from './quick-random.ts';
 
 export function writeFiles(folder: CommandFolder, files: Readonly<Record<string, string | object>>): void {
   for (const [path, content] of Object.entries(files)) {
@@ -56,7 +56,7 @@ export async function importRunning(
       nodes: [],
       skipsUnreachable: false,
       now: new Date(clock.now()),
-      random: systemRandom,
+      random: quickRandom,
       signal: new AbortController().signal,
       ...more,
     }),
@@ -65,7 +65,7 @@ export async function importRunning(
   const { context } = silentContext('/');
   return importConfigs(
     { ...input, paths },
-    { random: systemRandom, verify: (loaded) => verifyCluster(context, loaded), ...tools },
+    { random: quickRandom, verify: (loaded) => verifyCluster(context, loaded), ...tools },
   );
 }
 

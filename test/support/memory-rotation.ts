@@ -1,9 +1,9 @@
 /** What `ichor rotate` gets from the bundle's file, for worlds that have their bundle in memory. */
-import { systemRandom } from '../../src/base/system.ts';
 import type { LifecycleDeps } from '../../src/lifecycle/lifecycle.ts';
 import { kubernetesIdentity, talosIdentity } from '../../src/secrets/client-identity.ts';
 import { beginRotation, pendingRotations } from '../../src/secrets/rotation.ts';
 import type { SecretName, SecretsBundle } from '../../src/talos/secrets-bundle.ts';
+import { quickRandom } from './quick-random.ts';
 
 export async function memoryRotation(
   stored: SecretsBundle,
@@ -11,7 +11,7 @@ export async function memoryRotation(
   { clock, connector, kubernetes }: Pick<LifecycleDeps, 'clock' | 'connector' | 'kubernetes'>,
 ): Promise<Pick<LifecycleDeps, 'bundle' | 'rotation' | 'credentials' | 'kubernetesCredentials'>> {
   const now = (): Date => new Date(clock.now());
-  const making = { now: now(), random: systemRandom };
+  const making = { now: now(), random: quickRandom };
   const bundle = await beginRotation(stored, { request: secret, names: [secret] }, making);
   const credentials = await talosIdentity(bundle, { ...making, roles: ['os:admin'] });
   const kubernetesCredentials = await kubernetesIdentity(bundle, making);
@@ -30,7 +30,7 @@ export async function memoryRotation(
     kubernetes,
     caPem: kubernetesCredentials.caPem,
     now,
-    random: systemRandom,
+    random: quickRandom,
   };
   return { bundle, rotation, credentials, kubernetesCredentials };
 }

@@ -3,7 +3,6 @@ import { parse, stringify } from 'yaml';
 import { sampled } from '../../../test/support/runs.ts';
 import { silentContext } from '../../../test/support/cli-in-process.ts';
 import { bundle } from '../../../test/support/talhelper-import.ts';
-import { systemRandom } from '../../base/system.ts';
 import { verifyCluster } from '../project/verify.ts';
 import { configsIn, type MachineFacts } from '../../spec/import/machine-configs.ts';
 import type { Cluster } from '../../spec/model.ts';
@@ -11,6 +10,7 @@ import { configValues } from '../../talos/config-values.ts';
 import { generateConfig } from '../../talos/generate/generate.ts';
 import { importConfigs } from './from-configs.ts';
 import { checkedFile } from './report.ts';
+import { quickRandom } from '../../../test/support/quick-random.ts';
 
 const VERSIONS = ['v1.11.6', 'v1.12.11', 'v1.13.9', 'v1.14.1'];
 const verify = (cluster: Cluster) => verifyCluster(silentContext('/').context, cluster);
@@ -37,7 +37,7 @@ async function importOf(text: string, facts: MachineFacts = {}) {
   }));
   const made = await importConfigs(
     { configs, source: 'a test', paths: { bundle: 'secrets.sops.yaml' } },
-    { random: systemRandom, verify },
+    { random: quickRandom, verify },
   );
   const changed = made.differences.filter(
     ({ isSameMeaning, path }) => !isSameMeaning && !/(install|installer)\.image$/.test(path),
@@ -284,7 +284,7 @@ it('the running image is imported as `image` keys, including multi-line values, 
 
   const { text } = await importConfigs(
     { configs, schematics, source: 'a test', paths: { bundle: 's.yaml' } },
-    { random: systemRandom, verify },
+    { random: quickRandom, verify },
   );
 
   expect(parse(text).nodes.cp).toMatchObject({
