@@ -68,6 +68,7 @@ export interface LifecycleDeps extends StatusDeps, Pick<VariableDeps, 'variables
   /** The sources of the add-ons' charts and manifests. */
   readonly addonSources?: AddonSources;
   readonly gitHistory?: RunDeps['gitHistory'];
+  readonly minPauseMs?: RunDeps['minPauseMs'];
   readonly headlineOf?: RunDeps['headlineOf'];
   readonly powerOf?: PowerLookup;
   readonly bootServers?: BootServers;
@@ -350,6 +351,7 @@ function runDepsOf(deps: LifecycleDeps, observer: LiveObserver, emit: Emit, cons
     emit,
     redactPlan: deps.redactor.redactJson,
     parallel: deps.parallel,
+    minPauseMs: deps.minPauseMs,
     consents,
     at: deps.at,
     prunes: deps.prunes,

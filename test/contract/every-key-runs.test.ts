@@ -16,9 +16,6 @@ import { RUNNING_SAMPLES, SAMPLE_FILES } from '../support/key-samples.ts';
 import { parse } from 'yaml';
 import { upgrade } from '../../src/lifecycle/talos-upgrade/steps/upgrade.ts';
 import type { MachineDefinition } from '../../src/sim/definition.ts';
-import { pollSeldom } from '../support/poll-seldom.ts';
-
-pollSeldom();
 
 const NAMES = [...keyFacts(), ...optionFacts()].map(({ name }) => name);
 

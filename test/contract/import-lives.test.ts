@@ -16,9 +16,6 @@ import { schematicId } from '../../src/talos/schematic/schematic.ts';
 import { CommandFolder } from '../support/cli-in-process.ts';
 import { foreignBundle, foreignCluster, foreignSetup, type ForeignCluster } from '../support/foreign-cluster.ts';
 import { importInto, importRunning, live, writeFiles } from '../support/imported-life.ts';
-import { pollSeldom } from '../support/poll-seldom.ts';
-
-pollSeldom();
 
 let folder: CommandFolder;
 beforeEach(() => void (folder = new CommandFolder()));

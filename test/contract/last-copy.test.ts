@@ -11,9 +11,6 @@ import { operatorWorld, type OperatorWorld, type WorldOptions } from '../support
 import { homeCluster } from '../support/home-cluster.ts';
 import { createMemorySnapshots } from '../support/memory-store.ts';
 import { saveWorld } from '../support/saved-world.ts';
-import { pollSeldom } from '../support/poll-seldom.ts';
-
-pollSeldom();
 
 const KEEP = 'keep: { secrets: [a/b] }\n';
 const FULL_DISK = { save: () => Promise.reject(new Error('the disk is full')) };

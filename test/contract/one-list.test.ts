@@ -4,9 +4,6 @@ import type { Cause } from '../../src/health/diagnose.ts';
 import type { CallFault, MachineFault } from '../../src/sim/faults.ts';
 import { watchedFleet } from '../support/watched-fleet.ts';
 import { deleteObject } from '../../src/sim/cluster/written-objects.ts';
-import { pollSeldom } from '../support/poll-seldom.ts';
-
-pollSeldom();
 
 type Fleet = Awaited<ReturnType<typeof watchedFleet>>;
 

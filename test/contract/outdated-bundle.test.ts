@@ -13,9 +13,6 @@ import { saveWorld } from '../support/saved-world.ts';
 import { simulatedLab } from '../support/simulated-lab.ts';
 import { Lab } from '../talos/lab/lab.ts';
 import { openSimulatedBackend } from '../talos/lab/simulated-backend.ts';
-import { pollSeldom } from '../support/poll-seldom.ts';
-
-pollSeldom();
 
 const node = (name: string, role: string, n: number): string =>
   `  ${name}: { role: ${role}, platform: metal, address: 10.0.4.${n}, mac: "00:23:24:00:00:${n}", install: { disk: { serial: S${n} } }, power: { redfish: { address: 10.0.9.${n} } } }`;

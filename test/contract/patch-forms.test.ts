@@ -11,9 +11,6 @@ import { once } from '../../src/base/once.ts';
 import { broughtUp, edited, FILE, line, patched } from '../support/edited-cluster.ts';
 import { activeText, operatorWorld, type OperatorWorld } from '../support/example-world.ts';
 import { withoutPrecautions } from '../../src/lifecycle/core/plan/plan.ts';
-import { pollSeldom } from '../support/poll-seldom.ts';
-
-pollSeldom();
 
 const withPatch = (fields: string): string =>
   `${FILE.replace('v1.12.11', 'v1.14.1').replace('v1.33.6', 'v1.36.3')}patches: [{ machine: { ${fields} } }]\n`;

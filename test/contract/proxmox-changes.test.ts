@@ -4,9 +4,6 @@ import type { ProxmoxDefinition } from '../../src/sim/proxmox/definition.ts';
 import { operatorWorld, volumesOn, type WorldOptions } from '../support/example-world.ts';
 import { proxmoxAdmin } from '../support/proxmox-admin.ts';
 import { load } from '../support/cluster-file.ts';
-import { pollSeldom } from '../support/poll-seldom.ts';
-
-pollSeldom();
 
 interface Edit {
   /** More keys under `proxmox` of that node. */

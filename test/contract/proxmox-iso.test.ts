@@ -3,10 +3,7 @@ import { expect, test } from 'vitest';
 import type { RunEvent } from '../../src/lifecycle/core/engine/event.ts';
 import { operations } from '../../src/lifecycle/subjects.ts';
 import { operatorWorld, type OperatorWorld, type WorldOptions } from '../support/example-world.ts';
-import { pollSeldom } from '../support/poll-seldom.ts';
 import { proxmoxAdmin } from '../support/proxmox-admin.ts';
-
-pollSeldom();
 
 const FILE = `ichor: 1
 name: small

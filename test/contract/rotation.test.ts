@@ -13,9 +13,6 @@ import { at, expectHealthy } from '../talos/lab/facts.ts';
 import { systemRandom } from '../../src/base/system.ts';
 import { beginRotation } from '../../src/secrets/rotation.ts';
 import { withOtherSecret } from '../support/outdated-bundle.ts';
-import { pollSeldom } from '../support/poll-seldom.ts';
-
-pollSeldom();
 
 const SECRET = '/api/v1/namespaces/default/secrets/kept';
 const KEPT = {

@@ -12,9 +12,6 @@ import { proxmoxAdmin } from '../support/proxmox-admin.ts';
 import { saveWorld } from '../support/saved-world.ts';
 import { wipeAndRestart } from '../../src/sim/machine/power.ts';
 import { consentTokens } from '../../src/lifecycle/core/consent/consent.ts';
-import { pollSeldom } from '../support/poll-seldom.ts';
-
-pollSeldom();
 
 const { rebuild, rebuildAll, destroy, destroyAll } = operations;
 const NODES = ['cp-1', 'cp-2', 'cp-3', 'w-1'];

@@ -66,6 +66,7 @@ import { simulatedPower } from './simulated-power.ts';
 import { memoryRotation } from './memory-rotation.ts';
 import { createRedactor } from '../../src/secrets/redact.ts';
 import { servedKinds } from '../../src/sim/cluster/custom-kinds.ts';
+import { minPauseMs } from './pacing.ts';
 
 const TOKEN = 'ichor@pve!cli=11111111-2222-4333-8444-555555555555';
 const EXAMPLES = fileURLToPath(new URL('../../examples/', import.meta.url));
@@ -272,6 +273,7 @@ export async function operatorWorld(
       gitHistory: options.gitHistory,
       addonSources: { ...simulatedAddons, ...options.addonSources },
       clock: clockOfRun(clock),
+      minPauseMs,
       connector,
       credentials,
       kubernetes:

@@ -8,6 +8,7 @@ import fc from 'fast-check';
 import type { RunEvent } from '../../src/lifecycle/core/engine/event.ts';
 import type { Clock } from '../../src/base/system.ts';
 import { DEFAULT_LATENCIES, type Latencies } from '../../src/sim/latencies.ts';
+import { useRealPacing } from './pacing.ts';
 
 /** How many times as long a run pauses between two looks. */
 let lateness = 1;
@@ -22,10 +23,6 @@ export function clockOfRun(clock: Clock): Clock {
     now: () => clock.now(),
     setTimer: (ms, callback) => clock.setTimer(ms <= 2_000 ? ms * lateness : ms, callback),
   };
-}
-
-export function setLateness(factor: number): void {
-  lateness = factor;
 }
 
 /** The longest that each part of a machine's work takes on real hardware and slow lines, in seconds. */
@@ -87,6 +84,11 @@ function drawLatencies(seed: number): Partial<Latencies> {
 }
 
 export async function assertSchedules<Ts>(property: fc.IAsyncProperty<Ts>, numRuns: number): Promise<void> {
+  const endRealPacing = useRealPacing();
+  await checkSchedules(property, numRuns).finally(endRealPacing);
+}
+
+async function checkSchedules<Ts>(property: fc.IAsyncProperty<Ts>, numRuns: number): Promise<void> {
   const { ICHOR_SEEDS: seeds, ICHOR_SEED_RESULTS: results, ICHOR_PATH: path, ICHOR_RUNS: runs } = process.env;
   if (seeds === undefined) {
     const replay = path === undefined ? {} : { path };

@@ -23,7 +23,6 @@ import { addSpareMachine } from './spare-machine.ts';
 import { loadSound } from './cluster-file.ts';
 import type { RunResult } from '../../src/lifecycle/core/runner/operation.ts';
 import { traitsOf } from '../../src/lifecycle/core/step/step-kind.ts';
-import { pollSeldom } from './poll-seldom.ts';
 import { isSelected } from './selection.ts';
 
 /** Simulated machines have the names of their first nodes. `mac` says whose network card the node has. */
@@ -132,7 +131,6 @@ function hidesOutage(called: readonly string[], { outcomes, plan }: RunResult): 
 }
 
 export function testMistakesAbout(node: string, peer: string, otherRole: string): void {
-  pollSeldom();
   const cells = Object.entries(mistakesAbout(node, peer, otherRole)).flatMap(([name, mistake]) =>
     Object.keys(STATES).flatMap((state) => [true, false].map((answers) => ({ name, mistake, state, answers }))),
   );

@@ -116,6 +116,7 @@ export async function openLifecycle(host: Host, request: SessionRequest): Promis
     inspectServer: createServerInspector({ ...environment, caPem }),
     digest: createDigest(bundle.ichor?.digestKey ?? bundle.cluster.secret),
     parallel: PARALLEL,
+    minPauseMs: environment.minPauseMs,
     runId: Buffer.from(host.random.bytes(8)).toString('hex'),
     ...eventDeps(host, request),
     notes: environment.store.notes(cluster.name),

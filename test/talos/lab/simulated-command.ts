@@ -18,6 +18,7 @@ import type { Command } from './backend.ts';
 import type { Relay } from '../../../src/providers/power/relayed-transport.ts';
 import { clockOfRun } from '../../support/fault-schedules.ts';
 import type { Prompts } from '../../../src/cli/onboarding/prompts.ts';
+import { minPauseMs } from '../../support/pacing.ts';
 
 export interface Place {
   readonly simulation: Simulation;
@@ -105,6 +106,7 @@ function environmentOf(
   };
   return {
     clock: clockOfRun(clock),
+    minPauseMs,
     dialer: { dial: () => undefined },
     fetchImages,
     store: createFileStore(join(folder, computer)),

@@ -28,6 +28,8 @@ export interface Engine {
   readonly emit: Emit;
   /** The maximum number of concurrent actions. Control planes and workers are counted separately. */
   readonly parallel: number;
+  /** Lengthens a step's pause between polls, given how long nothing has changed. A node's event still ends the pause. Real runs have none. */
+  readonly minPauseMs?: ((quietMs: number) => number) | undefined;
   readonly kindOf?: (step: Step) => StepDefinition;
   /** True if the step still fits its maintenance window. Absent if no window applies. */
   readonly isInTime?: (step: Step, observation: Observation) => boolean;

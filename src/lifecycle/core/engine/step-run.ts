@@ -427,7 +427,10 @@ export class StepRun {
     const feed = engine.observer.follow?.(namesInScope(engine, kind, step));
     const mayAct = kind.action !== undefined && this.#mayCall();
     const quietMs = monotonic(engine.clock) - this.#changedAt;
-    const pause = pauseMs(kind, { quietMs, pollMs, mayAct, isFollowed: feed?.isComplete === true });
+    const pause = Math.max(
+      pauseMs(kind, { quietMs, pollMs, mayAct, isFollowed: feed?.isComplete === true }),
+      engine.minPauseMs?.(quietMs) ?? 0,
+    );
     return waitForChange(engine.clock, { pauseMs: Math.min(pause, leftMs), feed }, signal);
   }
 
