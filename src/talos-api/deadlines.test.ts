@@ -7,11 +7,7 @@ import { MachineService } from '../gen/proto/machine/machine_pb.ts';
 import { TimeService } from '../gen/proto/time/time_pb.ts';
 import { DEADLINES_MS } from './deadlines.ts';
 import { isTalosError } from './errors.ts';
-import {
-  createInProcessConnector,
-  type InProcessCaller,
-  type InProcessNetwork,
-} from '../../test/support/talos-in-process.ts';
+import { createInProcessConnector, type InProcessCaller, type InProcessNetwork } from './in-process.ts';
 import type { TalosCredentials, TalosNodeSession } from './port.ts';
 
 const target = { node: 'cp-1', host: '10.0.4.101', port: 50_000 };

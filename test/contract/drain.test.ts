@@ -1,6 +1,6 @@
 /** What becomes of pods when Ichor takes their node away, and what is left of that afterwards. */
 import { beforeAll, describe, expect, test } from 'vitest';
-import { createInProcessKubernetesConnector } from '../support/kubernetes-in-process.ts';
+import { createInProcessKubernetesConnector } from '../../src/kubernetes/in-process.ts';
 import type { KubernetesSession, Manifest } from '../../src/kubernetes/port.ts';
 import { createInProcessNetwork } from '../../src/sim/transports/in-process.ts';
 import { operatorWorld, type OperatorWorld, operationOf, previewOn } from '../support/example-world.ts';

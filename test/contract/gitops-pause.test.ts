@@ -3,7 +3,7 @@
  * seen itself.
  */
 import { beforeAll, expect, test } from 'vitest';
-import { createInProcessKubernetesConnector } from '../support/kubernetes-in-process.ts';
+import { createInProcessKubernetesConnector } from '../../src/kubernetes/in-process.ts';
 import type { KubernetesSession, LiveObject, Manifest, ManifestMetadata } from '../../src/kubernetes/port.ts';
 import { createInProcessNetwork } from '../../src/sim/transports/in-process.ts';
 import { operatorWorld, type OperatorWorld, operationOf } from '../support/example-world.ts';

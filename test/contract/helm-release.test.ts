@@ -2,7 +2,7 @@
 import { simulatedAddons } from '../../src/app/runs/addon-sources.ts';
 import { createInProcessNetwork } from '../../src/sim/transports/in-process.ts';
 import { operatorWorld } from '../support/example-world.ts';
-import { createInProcessKubernetesConnector } from '../support/kubernetes-in-process.ts';
+import { createInProcessKubernetesConnector } from '../../src/kubernetes/in-process.ts';
 import { testReleaseLife } from './helm-release.ts';
 
 const world = await operatorWorld({ controlPlanes: 1 });

@@ -1,4 +1,4 @@
-import { createInProcessKubernetesConnector } from '../support/kubernetes-in-process.ts';
+import { createInProcessKubernetesConnector } from '../../src/kubernetes/in-process.ts';
 import { createInProcessNetwork } from '../../src/sim/transports/in-process.ts';
 import { operatorWorld } from '../support/example-world.ts';
 import { describeOwnership } from './kubernetes-ownership.ts';

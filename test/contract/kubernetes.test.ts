@@ -2,7 +2,7 @@ import type { IncomingMessage } from 'node:http';
 import { createServer, type Server } from 'node:https';
 import { TLSSocket } from 'node:tls';
 import { afterAll, describe, expect, test } from 'vitest';
-import { createInProcessKubernetesConnector } from '../support/kubernetes-in-process.ts';
+import { createInProcessKubernetesConnector } from '../../src/kubernetes/in-process.ts';
 import type { KubernetesCredentials, KubernetesSession } from '../../src/kubernetes/port.ts';
 import { createSocketKubernetesConnector } from '../../src/kubernetes/sockets.ts';
 import type { KubernetesReply, KubernetesRequest } from '../../src/kubernetes/transport.ts';

@@ -7,7 +7,7 @@ import { discover } from '../../src/observe/discovery/discover.ts';
 import type { PortProbe } from '../../src/observe/discovery/tcp-probe.ts';
 import { createInProcessNetwork } from '../../src/sim/transports/in-process.ts';
 import { machineAt } from '../../src/sim/transports/reach.ts';
-import { createInProcessConnector } from '../support/talos-in-process.ts';
+import { createInProcessConnector } from '../../src/talos-api/in-process.ts';
 
 const SIZE = { controlPlanes: 3, workers: 1 } as const;
 

@@ -7,14 +7,14 @@ import { MachineService } from '../../src/gen/proto/machine/machine_pb.ts';
 import { messageOf } from '../../src/base/errors.ts';
 import { followSequence } from '../../src/lifecycle/core/step/follow-sequence.ts';
 import { State } from '../../src/gen/proto/cosi/state_pb.ts';
-import { createInProcessKubernetesConnector } from '../support/kubernetes-in-process.ts';
+import { createInProcessKubernetesConnector } from '../../src/kubernetes/in-process.ts';
 import type { Lease } from '../../src/kubernetes/port.ts';
 import type { MachineDefinition } from '../../src/sim/definition.ts';
 import { createInProcessNetwork, type InProcessNetwork } from '../../src/sim/transports/in-process.ts';
 import type { FaultScript } from '../../src/sim/faults.ts';
 import { createSimulation, type Simulation } from '../../src/sim/simulation.ts';
 import { createVirtualClock, type VirtualClock } from '../../src/sim/virtual-clock.ts';
-import { createInProcessConnector } from '../support/talos-in-process.ts';
+import { createInProcessConnector } from '../../src/talos-api/in-process.ts';
 import {
   kubernetesCredentials,
   makeCluster,

@@ -10,7 +10,7 @@ import { createSimulation, type Simulation } from '../../src/sim/simulation.ts';
 import { createVirtualClock, type VirtualClock } from '../../src/sim/virtual-clock.ts';
 import { sleep, wallClock } from '../../src/base/system.ts';
 import { poll } from '../support/poll.ts';
-import { createInProcessConnector } from '../support/talos-in-process.ts';
+import { createInProcessConnector } from '../../src/talos-api/in-process.ts';
 import type { TalosConnector } from '../../src/talos-api/port.ts';
 import { readBootId } from '../../src/talos-api/resources/machine.ts';
 import { createTalosConnector } from '../../src/talos-api/sockets.ts';

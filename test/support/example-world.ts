@@ -14,7 +14,7 @@ import { bootImage } from '../../src/app/runs/proxmox.ts';
 import { imageOf, wantedImages } from '../../src/images/node-image.ts';
 import { createOlderForms, renderAll } from '../../src/observe/machine-config/render-nodes.ts';
 import { defaultsOf } from '../../src/observe/machine-config/talos-defaults.ts';
-import { createInProcessKubernetesConnector } from './kubernetes-in-process.ts';
+import { createInProcessKubernetesConnector } from '../../src/kubernetes/in-process.ts';
 import type { WantedConfig } from '../../src/observe/machine-config/wanted-config.ts';
 import { parseObjectPath } from '../../src/sim/cluster/kinds.ts';
 import { writeObject } from '../../src/sim/cluster/written-objects.ts';
@@ -47,7 +47,7 @@ import { createMemoryJournal, createMemoryLocks, createMemorySnapshots } from '.
 import { systemRandom } from '../../src/base/system.ts';
 import { schematicId, type Schematic } from '../../src/talos/schematic/schematic.ts';
 import type { SecretName, SecretsBundle } from '../../src/talos/secrets-bundle.ts';
-import { createInProcessConnector } from './talos-in-process.ts';
+import { createInProcessConnector } from '../../src/talos-api/in-process.ts';
 import { readBootedImage } from '../../src/talos-api/resources/extensions.ts';
 import { readAll } from '../../src/talos-api/resources/kind.ts';
 import { readActiveMachineConfig } from '../../src/talos-api/resources/machine-config.ts';

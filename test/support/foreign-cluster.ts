@@ -22,7 +22,7 @@ import { generateConfig } from '../../src/talos/generate/generate.ts';
 import { schematicId, type Schematic } from '../../src/talos/schematic/schematic.ts';
 import type { SecretsBundle } from '../../src/talos/secrets-bundle.ts';
 import type { WorldMachines } from './saved-world.ts';
-import { createInProcessConnector } from './talos-in-process.ts';
+import { createInProcessConnector } from '../../src/talos-api/in-process.ts';
 
 export interface ForeignMachine {
   readonly name: string;

@@ -11,8 +11,8 @@ import { readBootedImage } from '../../src/talos-api/resources/extensions.ts';
 import { silentContext, type CommandFolder, type CommandResult } from './cli-in-process.ts';
 import { operatorWorld, type OperatorWorld, type WorldOptions } from './example-world.ts';
 import { definitionOf, type ForeignCluster, type ForeignMachine } from './foreign-cluster.ts';
-import { createInProcessKubernetesConnector } from './kubernetes-in-process.ts';
-import { createInProcessConnector } from './talos-in-process.ts';
+import { createInProcessKubernetesConnector } from '../../src/kubernetes/in-process.ts';
+import { createInProcessConnector } from '../../src/talos-api/in-process.ts';
 import { quickRandom } from './quick-random.ts';
 
 export function writeFiles(folder: CommandFolder, files: Readonly<Record<string, string | object>>): void {

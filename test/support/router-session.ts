@@ -1,6 +1,6 @@
 /** A session whose far end is a few handlers of the test. */
 import { createRouterTransport, type ConnectRouter } from '@connectrpc/connect';
-import { createInProcessConnector } from './talos-in-process.ts';
+import { createInProcessConnector } from '../../src/talos-api/in-process.ts';
 import type { TalosNodeSession } from '../../src/talos-api/port.ts';
 import { wallClock } from '../../src/base/system.ts';
 

@@ -15,8 +15,8 @@ import { createInProcessNetwork, type InProcessNetwork } from '../../src/sim/tra
 import { apiServerAt, machineAt, TALOS_PORT } from '../../src/sim/transports/reach.ts';
 import { createFileStore } from '../../src/store/file-store.ts';
 import { silentContext } from './cli-in-process.ts';
-import { createInProcessKubernetesConnector } from './kubernetes-in-process.ts';
-import { createInProcessConnector } from './talos-in-process.ts';
+import { createInProcessKubernetesConnector } from '../../src/kubernetes/in-process.ts';
+import { createInProcessConnector } from '../../src/talos-api/in-process.ts';
 import { onceFor } from '../../src/base/once.ts';
 
 export type SimulatedFleet = Awaited<ReturnType<typeof simulatedFleet>>;

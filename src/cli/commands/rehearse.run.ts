@@ -43,6 +43,7 @@ import type { Simulation } from '../../sim/simulation.ts';
 import { seededUuid } from '../../sim/seeded.ts';
 import { counted } from '../../base/plural.ts';
 import { unsimulatedStorage, withSimulatedInstallDisks } from './rehearse-disks.ts';
+import { inProcessPorts } from '../../app/environment/in-process-ports.ts';
 
 export async function runRehearse(this: IchorContext, flags: RehearseFlags, argument?: string): Promise<void> {
   const context = withDeferredWarnings(this, flags, { appliesFile: true });
@@ -148,7 +149,9 @@ const CNI_TIMEOUT_MS = 5 * 60_000;
 
 async function bringUp(context: IchorContext, flags: RehearseFlags, stage: RehearsalSetup): Promise<number> {
   const { cluster, worldFile, clock, bundle } = stage;
-  const environment = simulatedEnvironment(worldFile, clock);
+  const sockets = simulatedEnvironment(worldFile, clock);
+  // The web view reads the machines over TLS, and its run takes the same way.
+  const environment = flags.ui === true ? sockets : { ...sockets, ports: inProcessPorts(stage.simulation) };
   const { fetchImages } = environment;
   const view = createRunView(context, clock, flags);
   const lifecycle = await openLifecycle(context, {

@@ -16,7 +16,7 @@ import { machineAt } from '../../../src/sim/transports/reach.ts';
 import type { TalosNodeSession } from '../../../src/talos-api/port.ts';
 import type { SecretsBundle } from '../../../src/talos/secrets-bundle.ts';
 import { loadSound } from '../../support/cluster-file.ts';
-import { createInProcessConnector } from '../../support/talos-in-process.ts';
+import { createInProcessConnector } from '../../../src/talos-api/in-process.ts';
 import { addressOf, clusterFile, nodeNames, SITE, VM, vmKindOf } from '../cluster/site.ts';
 import type { Backend, Blueprint, Machines, Vm, Witness } from './backend.ts';
 import { createBusyClock, runOnSimulation } from './simulated-command.ts';

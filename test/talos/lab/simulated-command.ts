@@ -9,16 +9,14 @@ import { Timers } from '../../../src/sim/clock/timers.ts';
 import type { SimulatedProxmox } from '../../../src/sim/proxmox/proxmox.ts';
 import type { Simulation } from '../../../src/sim/simulation.ts';
 import { createInProcessNetwork, type InProcessNetwork } from '../../../src/sim/transports/in-process.ts';
-import { apiServerAt, machineAt, TALOS_PORT } from '../../../src/sim/transports/reach.ts';
 import { silentContext } from '../../support/cli-in-process.ts';
-import { createInProcessKubernetesConnector } from '../../support/kubernetes-in-process.ts';
 import { createInProcessProxmoxConnector } from '../../support/proxmox-in-process.ts';
-import { createInProcessConnector } from '../../support/talos-in-process.ts';
 import type { Command } from './backend.ts';
 import type { Relay } from '../../../src/providers/power/relayed-transport.ts';
 import { clockOfRun } from '../../support/fault-schedules.ts';
 import type { Prompts } from '../../../src/cli/onboarding/prompts.ts';
 import { minPauseMs } from '../../support/pacing.ts';
+import { inProcessPorts } from '../../../src/app/environment/in-process-ports.ts';
 
 export interface Place {
   readonly simulation: Simulation;
@@ -115,18 +113,8 @@ function environmentOf(
     ...(looksReal !== true && { simulated: join(folder, 'world.json') }),
     ports: {
       power: async (call) => (isCutOff() ? undefined : power?.(call)),
-      talos: createInProcessConnector({ clock, network }),
-      kubernetes: createInProcessKubernetesConnector(clock, network),
+      ...inProcessPorts(simulation, network),
       ...(proxmox && { proxmox: createInProcessProxmoxConnector(clock, proxmox) }),
-      probe: {
-        async look(host, port) {
-          const view = machineAt(simulation, host);
-          if (view === undefined) return 'filtered';
-          const isOpen =
-            port === TALOS_PORT ? view.run.api.kind !== 'down' : apiServerAt(simulation, host, port) !== undefined;
-          return isOpen ? 'open' : 'refused';
-        },
-      },
     },
   };
 }

@@ -1,6 +1,6 @@
 /**
- * The port over the simulator's in-process transport: Connect's router transport instead of sockets, so that property tests run whole
- * clusters on a virtual clock. The simulator hands in an `InProcessNetwork`; it knows nothing of this module (the shapes are structural).
+ * The port over the simulator's in-process transport: Connect's router transport instead of sockets, so that rehearsals and tests run whole
+ * clusters without TLS. The simulator hands in an `InProcessNetwork`; it knows nothing of this module (the shapes are structural).
  *
  * A network is asked before every call, so that a machine that reboots, changes its credentials or goes silent takes effect at once:
  * it gives a transport of `createRouterTransport`, or the error that dialling would have met. Errors are translated like those of
@@ -9,13 +9,13 @@
  */
 import { setMaxListeners } from 'node:events';
 import { Code, ConnectError, type Transport } from '@connectrpc/connect';
-import type { Clock } from '../../src/base/system.ts';
-import type { NodeChannel, NodeMode } from '../../src/talos-api/channel.ts';
-import { codeOfNodeError, TalosApiError } from '../../src/talos-api/errors.ts';
-import type { TalosConnector, TalosCredentials, TalosTarget } from '../../src/talos-api/port.ts';
-import { createSpecReader } from '../../src/talos-api/resource.ts';
-import { createSession, describeTarget } from '../../src/talos-api/session.ts';
-import { createTrustdSession } from '../../src/talos-api/trustd.ts';
+import type { Clock } from '../base/system.ts';
+import type { NodeChannel, NodeMode } from './channel.ts';
+import { codeOfNodeError, TalosApiError } from './errors.ts';
+import type { TalosConnector, TalosCredentials, TalosTarget } from './port.ts';
+import { createSpecReader } from './resource.ts';
+import { createSession, describeTarget } from './session.ts';
+import { createTrustdSession } from './trustd.ts';
 
 export type InProcessCaller =
   | { readonly kind: 'maintenance' }

@@ -2,10 +2,10 @@
  * The port over a function instead of sockets: the simulator's in-process transport is handed in, so that whole clusters run on a virtual
  * clock. The shapes are structural; the simulator knows nothing of this module.
  */
-import type { Clock } from '../../src/base/system.ts';
-import type { KubernetesConnector, KubernetesCredentials } from '../../src/kubernetes/port.ts';
-import { createKubernetesConnector } from '../../src/kubernetes/session.ts';
-import type { KubernetesReply, KubernetesRequest } from '../../src/kubernetes/transport.ts';
+import type { Clock } from '../base/system.ts';
+import type { KubernetesConnector, KubernetesCredentials } from './port.ts';
+import { createKubernetesConnector } from './session.ts';
+import type { KubernetesReply, KubernetesRequest } from './transport.ts';
 
 export interface InProcessKubernetes {
   /**
