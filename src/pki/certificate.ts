@@ -9,6 +9,7 @@ import type { AlgorithmIdentifier, Extension, GeneralName, Name } from '@peculia
 import type { Random } from '../base/system.ts';
 import { algorithmOf } from './keys.ts';
 import { renderPem } from './pem.ts';
+import { once } from '../base/once.ts';
 
 export interface Subject {
   readonly organization?: readonly string[];
@@ -66,10 +67,10 @@ export async function signCertificate(content: CertificateContent, signer: KeyOb
   return renderPem('CERTIFICATE', new Uint8Array(schema.AsnConvert.serialize(certificate)));
 }
 
-export async function loadAsn1(): Promise<Asn1> {
+export const loadAsn1: () => Promise<Asn1> = once(async () => {
   const [x509, schema] = await Promise.all([import('@peculiar/asn1-x509'), import('@peculiar/asn1-schema')]);
   return { x509, schema };
-}
+});
 
 const OID = {
   organization: '2.5.4.10',

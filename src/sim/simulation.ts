@@ -3,7 +3,7 @@
  * call it. The state is immutable and replaced by pure transitions.
  */
 import { IchorError } from '../base/errors.ts';
-import { createMemo } from '../base/once.ts';
+import { createMemo, memoizeByObject } from '../base/once.ts';
 import type { Clock } from '../base/system.ts';
 import type { MachineDefinition } from './definition.ts';
 import { createFaultBook, type FaultBook, type FaultScript, type MachineFault } from './faults.ts';
@@ -117,7 +117,6 @@ class SimulationCore {
   /** Each machine's last view, reused while the machine and its cluster are unchanged. */
   readonly #views = new Map<string, MachineView>();
   readonly #jobs = new JobQueue();
-  readonly #read = memoizedConfigReader();
   readonly #pull: (reference: string) => PulledImage;
 
   constructor(options: SimulationOptions) {
@@ -210,7 +209,7 @@ class SimulationCore {
   }
 
   #turn(name: string, now: number): Turn {
-    return { world: this.#world, name, now, latencies: this.#latencies, read: this.#read, pull: this.#pull };
+    return { world: this.#world, name, now, latencies: this.#latencies, read: readConfigOnce, pull: this.#pull };
   }
 
   /** Runs a transition, then reconciles all affected machines until the state is stable. */
@@ -325,19 +324,19 @@ function isViewCurrent(view: MachineView, world: World): boolean {
 }
 
 /** Memoizes validation by config text, version and mode, because each config is validated for the dry run and again for the apply. */
-function memoizedValidator(validator: ConfigValidator): ConfigValidator {
+const memoizedValidator = memoizeByObject((validator: ConfigValidator): ConfigValidator => {
   const verdicts = createMemo<Verdict>(MEMO_SIZE);
   return (text, context) =>
     verdicts(`${context.version.text} ${context.mode}\n${text}`, () => validator(text, context));
-}
-
-/** Memoized, since every boot reads the machine's config again. */
-function memoizedConfigReader(): (text: string) => ConfigFacts {
-  const facts = createMemo<ConfigFacts>(MEMO_SIZE);
-  return (text) => facts(text, () => readConfig(text));
-}
+});
 
 const MEMO_SIZE = 2_048;
+const configFacts = createMemo<ConfigFacts>(MEMO_SIZE);
+
+/** Every boot reads the machine's config again. */
+function readConfigOnce(text: string): ConfigFacts {
+  return configFacts(text, () => readConfig(text));
+}
 
 function summaryOf(view: MachineView): MachineSummary {
   const { machine, run, network } = view;

@@ -32,9 +32,11 @@ export interface InProcessOptions {
   readonly network: InProcessNetwork;
 }
 
+/** All simulations of a process share it, since most of their resources are the same. */
+const specs = createSpecReader();
+
 export function createInProcessConnector(options: InProcessOptions): TalosConnector {
   const { clock, network } = options;
-  const specs = createSpecReader();
   return {
     maintenance(target, pin = {}) {
       const channel = createRouterChannel(network, target, { mode: 'maintenance', ...pin });

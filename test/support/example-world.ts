@@ -67,6 +67,7 @@ import { memoryRotation } from './memory-rotation.ts';
 import { createRedactor } from '../../src/secrets/redact.ts';
 import { servedKinds } from '../../src/sim/cluster/custom-kinds.ts';
 import { minPauseMs } from './pacing.ts';
+import { createMemo, memoizeByObject } from '../../src/base/once.ts';
 
 const TOKEN = 'ichor@pve!cli=11111111-2222-4333-8444-555555555555';
 const EXAMPLES = fileURLToPath(new URL('../../examples/', import.meta.url));
@@ -188,9 +189,8 @@ export async function operatorWorld(
   file: string | Shape | Parameters<typeof loadFile>[0],
   options: WorldOptions = {},
 ): Promise<OperatorWorld> {
-  const cluster = await loadFile(
-    typeof file === 'string' ? { text: file } : 'text' in file ? file : { text: fileOf(file) },
-  );
+  const source = typeof file === 'string' ? { text: file } : 'text' in file ? file : { text: fileOf(file) };
+  const cluster = await loadedFiles(JSON.stringify(source), () => loadFile(source));
   const { computer = 'here' } = options;
   const clock = options.inside?.clock ?? createVirtualClock();
   const now = new Date(clock.now());
@@ -234,14 +234,10 @@ export async function operatorWorld(
       return barred === undefined ? inner.send(request) : Promise.reject(barred);
     },
   };
-  const issue = { now, random: systemRandom, ttlMs: 24 * 3_600_000 };
-  const talos = await issueTalosClientCertificate(decodePair(bundle.certs.os), { ...issue, roles: ['os:admin'] });
-  const admin = await issueKubernetesClientCertificate(decodePair(bundle.certs.k8s), issue);
-  const credentials = { caPem: decodePem(bundle.certs.os.crt), certPem: talos.crt, keyPem: talos.key };
-  const kubernetesCredentials = { caPem: decodePem(bundle.certs.k8s.crt), certPem: admin.crt, keyPem: admin.key };
+  const { credentials, kubernetesCredentials } = await clientCredentials(bundle, now);
   const secrets = { bundle, features: withSecrets(cluster, options.secretOf ?? (() => 'tskey-auth-sample')) };
-  const own = renderAll(cluster, secrets);
-  const olderOf = createOlderForms(cluster, secrets);
+  const render = () => ({ own: renderAll(cluster, secrets), olderOf: createOlderForms(cluster, secrets) });
+  const { own, olderOf } = options.secretOf ? render() : renderings(cluster)(JSON.stringify(bundle), render);
   const rendered = new Map(
     cluster.nodes.flatMap((node) => {
       const made = own.get(node.name);
@@ -466,6 +462,28 @@ function watched(transport: Transport, applyModes: unknown[]): Transport {
 }
 
 /** An RSA key takes seconds, and the kind of this key changes nothing here. */
+/** The rows of a table share their files and secrets, so these are kept by content. */
+const loadedFiles = createMemo<Promise<Cluster>>(64);
+const renderings = memoizeByObject((_: Cluster) =>
+  createMemo<{ own: ReturnType<typeof renderAll>; olderOf: ReturnType<typeof createOlderForms> }>(2),
+);
+const issued = createMemo<Promise<Pick<OperatorWorld, 'credentials' | 'kubernetesCredentials'>>>(64);
+const HOUR_MS = 3_600_000;
+
+/** They are valid for at least a day. */
+function clientCredentials({ certs }: SecretsBundle, now: Date) {
+  const hour = Math.floor(now.getTime() / HOUR_MS);
+  return issued(JSON.stringify([hour, certs.os, certs.k8s]), async () => {
+    const issue = { now: new Date(hour * HOUR_MS), random: systemRandom, ttlMs: 25 * HOUR_MS };
+    const talos = await issueTalosClientCertificate(decodePair(certs.os), { ...issue, roles: ['os:admin'] });
+    const admin = await issueKubernetesClientCertificate(decodePair(certs.k8s), issue);
+    return {
+      credentials: { caPem: decodePem(certs.os.crt), certPem: talos.crt, keyPem: talos.key },
+      kubernetesCredentials: { caPem: decodePem(certs.k8s.crt), certPem: admin.crt, keyPem: admin.key },
+    };
+  });
+}
+
 function makeBundle(cluster: Cluster, now: Date): Promise<SecretsBundle> {
   return generateBundle({ talos: cluster.talos, now, random: systemRandom, serviceAccountKey: 'ecdsa-p256' });
 }

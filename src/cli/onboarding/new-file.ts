@@ -8,6 +8,7 @@ import { SCHEMA_FILE } from '../../spec/schema-url.ts';
 import type { IchorContext } from '../context.ts';
 import { say } from '../output.ts';
 import { recogniseFile } from '../../app/project/other-files.ts';
+import { once } from '../../base/once.ts';
 
 export async function writeNewFile(context: IchorContext, file: string, text: string): Promise<void> {
   if (!(await createFile(resolve(context.cwd, file), text))) throw fileExists(context.cwd, file);
@@ -38,9 +39,11 @@ function schemaPath({ cwd }: IchorContext, file: string): string {
   return resolve(cwd, dirname(file), SCHEMA_FILE);
 }
 
+const schema = once(clusterJsonSchema);
+
 /** The JSON Schema on a single line, to keep diffs short. */
 function schemaText(): string {
-  return `${JSON.stringify(clusterJsonSchema())}\n`;
+  return `${JSON.stringify(schema())}\n`;
 }
 
 /**

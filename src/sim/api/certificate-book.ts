@@ -5,6 +5,7 @@
 import { X509Certificate } from 'node:crypto';
 
 const BLOCK = /-----BEGIN CERTIFICATE-----[\s\S]+?-----END CERTIFICATE-----/g;
+const MAX_CERTIFICATES = 1_024;
 
 export class CertificateCache {
   readonly #parsedByPem = new Map<string, X509Certificate>();
@@ -16,6 +17,8 @@ export class CertificateCache {
     const known = this.#parsedByPem.get(pem);
     if (known !== undefined) return known;
     const certificate = new X509Certificate(pem);
+    if (this.#parsedByPem.size >= MAX_CERTIFICATES)
+      for (const cache of [this.#parsedByPem, this.#issued, this.#contained]) cache.clear();
     this.#parsedByPem.set(pem, certificate);
     return certificate;
   }

@@ -77,10 +77,11 @@ function withInventoryAnnotation(object: Tree): Tree {
 /** The stored objects of a kind, sorted by namespace and name. */
 export function storedObjects(snapshot: ClusterSnapshot, kind: string): readonly KubernetesObject[] {
   return Object.entries(snapshot.cluster.kubernetes.written)
+    .filter(([, object]) => object['kind'] === kind)
     .toSorted(([left], [right]) => (left < right ? -1 : 1))
     .flatMap(([, object]) => {
       const name = textAt(object, 'metadata', 'name');
-      return name === undefined || textAt(object, 'kind') !== kind ? [] : [manifestToObject(object, name)];
+      return name === undefined ? [] : [manifestToObject(object, name)];
     });
 }
 

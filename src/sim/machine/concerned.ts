@@ -1,6 +1,7 @@
 /** Finds the machines that must reconcile after a cluster change. Reconciling all of them every time would take minutes for 1,000 machines. */
 import { fieldsOf } from '../../base/record.ts';
 import type { ClusterState, World } from './turn.ts';
+import { memoizeByObject } from '../../base/once.ts';
 
 /** Lists the machines that a cluster change affects. Workers do not react to changes in other machines' Nodes. */
 export function affectedMachines(before: World['clusters'], { clusters, machines }: World): readonly string[] {
@@ -19,8 +20,17 @@ export function affectedMachines(before: World['clusters'], { clusters, machines
 }
 
 /** Lease changes are ignored: no machine reads them, and an Ichor run renews its Lease every few seconds. */
-function differInLeasesOnly(one: ClusterState | undefined, other: ClusterState): boolean {
-  if (one === undefined || one === other || !differOnlyIn(['written', 'resourceVersion'], one, other)) return false;
+export function differInLeasesOnly(one: ClusterState | undefined, other: ClusterState): boolean {
+  return one !== undefined && one !== other && leaseComparisons(other)(one);
+}
+
+/** Every resource type of every machine asks about the same two states. */
+const leaseComparisons = memoizeByObject((other: ClusterState) =>
+  memoizeByObject((one: ClusterState) => haveOnlyLeasesChanged(one, other)),
+);
+
+function haveOnlyLeasesChanged(one: ClusterState, other: ClusterState): boolean {
+  if (!differOnlyIn(['written', 'resourceVersion'], one, other)) return false;
   const [was, is] = [one.kubernetes.written, other.kubernetes.written];
   const changed = Object.keys({ ...was, ...is }).filter((key) => was[key] !== is[key]);
   return changed.length > 0 && changed.every((key) => key.startsWith('coordination.k8s.io/v1 leases '));

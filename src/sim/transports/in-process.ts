@@ -53,10 +53,12 @@ export interface InProcessNetwork {
   readonly get: InProcessNetwork['send'];
 }
 
+const sharedCertificates = new CertificateCache();
+
 export function createInProcessNetwork(simulation: Simulation): InProcessNetwork {
   const stores = new ResourceStores();
   const streams = new StreamCount();
-  const certificateCache = new CertificateCache();
+  const certificateCache = sharedCertificates;
   const transports = new Map<string, Transport>();
   const fingerprints = new Map<string, string>();
   const transportFor = (machine: string, caller: Caller): Transport => {

@@ -6,6 +6,7 @@ import { isRunningView, type RunningView } from '../machine/resources/resource.t
 import type { PemPair } from '../../pki/pem.ts';
 import type { Simulation } from '../simulation.ts';
 import { apiTrustOf } from '../machine/follow-secrets.ts';
+import type { World } from '../machine/turn.ts';
 
 export const TALOS_PORT = 50_000;
 export const TRUSTD_PORT = 50_001;
@@ -13,13 +14,25 @@ export const KUBERNETES_PORT = 6_443;
 
 /** The running machine that is reachable at the address. Machines are assumed not to share an address. */
 export function machineAt(simulation: Simulation, host: string): RunningView | undefined {
-  const found = simulation
-    .views()
-    .filter(isRunningView)
-    .find((view) => view.network.addresses.some((address) => address.ip === host && address.isLost !== true));
+  const name = namesByAddress(simulation).get(host);
+  const view = name === undefined ? undefined : simulation.view(name);
+  const found = view !== undefined && isRunningView(view) ? view : undefined;
   if (found !== undefined && !isFloatingAddress(found, host))
     answered.set(simulation, (answered.get(simulation) ?? new Set()).add(host));
   return found;
+}
+
+const addressIndexes = new WeakMap<World, ReadonlyMap<string, string>>();
+
+/** Indexed once for each state, because every call and every probe of a subnet looks up an address. */
+function namesByAddress(simulation: Simulation): ReadonlyMap<string, string> {
+  const known = addressIndexes.get(simulation.world());
+  if (known !== undefined) return known;
+  const names = new Map<string, string>();
+  for (const { name, network } of simulation.views().filter(isRunningView))
+    for (const { ip, isLost } of network.addresses) if (isLost !== true && !names.has(ip)) names.set(ip, name);
+  addressIndexes.set(simulation.world(), names);
+  return names;
 }
 
 /** The address of each machine that has a DNS name. The name follows the machine's first lease. */

@@ -9,6 +9,8 @@ import { NODE_PROJECTIONS } from './node.ts';
 import type { Projection, ResourceDraft, RunningView } from './resource.ts';
 import { SECRET_PROJECTIONS } from './secrets.ts';
 import { SETTING_PROJECTIONS } from './settings.ts';
+import { createMemo } from '../../../base/once.ts';
+import { differInLeasesOnly } from '../concerned.ts';
 
 export interface StoredResource {
   readonly namespace: string;
@@ -106,8 +108,14 @@ interface CachedList {
 
 /** State is immutable, so comparing by identity is enough. */
 function isSameState(one: RunningView, other: RunningView): boolean {
-  return one.machine === other.machine && one.cluster === other.cluster && one.world.images === other.world.images;
+  if (one.machine !== other.machine || one.world.images !== other.world.images) return false;
+  return (
+    one.cluster === other.cluster || (other.cluster !== undefined && differInLeasesOnly(one.cluster, other.cluster))
+  );
 }
+
+/** Most resources are the same on every machine and after every boot. */
+const specTexts = createMemo<string>(4_096);
 
 interface PreviousVersion {
   readonly known: StoredResource | undefined;
@@ -130,7 +138,7 @@ function store(
     updatedMs: draft.updatedMs ?? view.now,
     labels: draft.labels ?? {},
     annotations: draft.annotations ?? {},
-    yaml: draft.yaml ?? textOfPlain(draft.spec),
+    yaml: draft.yaml ?? specTexts(fingerprint, () => textOfPlain(draft.spec)),
     proto: draft.proto ?? new Uint8Array(),
     fingerprint,
   };
