@@ -1,8 +1,7 @@
-import { readdirSync, readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
 import { SAMPLE } from './test/support/sample.ts';
-import { stagesOfUnitTest } from './tools/stages/unit-parts.ts';
+import { gateList, isGate } from './test/support/gate.ts';
 import { LongestFirst } from './tools/test-order.ts';
 
 const common = {
@@ -16,7 +15,6 @@ const common = {
   setupFiles: ['tools/register-typescript.js', 'test/support/seed.ts'],
   // Go programs that run for a moment spend much of it on collecting garbage.
   env: { GOGC: '400' },
-  ...(process.env['ICHOR_UNTIL'] !== undefined && { runner: 'tools/time-limit.js' }),
 };
 const unitTimeouts = { testTimeout: 120_000, hookTimeout: 120_000 };
 const inProcess = { ...common, pool: 'threads' as const };
@@ -25,15 +23,7 @@ const inProcess = { ...common, pool: 'threads' as const };
  * there are. Vitest wants a group of their own for projects with another number of workers.
  */
 const withProcesses = { ...common, maxWorkers: 3, sequence: { groupOrder: 1 } };
-const { ICHOR_UNIT_PART: part } = process.env;
-const UNIT =
-  part === undefined
-    ? ['src/**/*.test.ts', 'tools/**/*.test.{ts,js}']
-    : ['src', 'tools']
-        .flatMap((folder) =>
-          readdirSync(folder, { recursive: true, encoding: 'utf8' }).map((file) => `${folder}/${file}`),
-        )
-        .filter((file) => /\.test\.[jt]s$/.test(file) && stagesOfUnitTest(readFileSync(file, 'utf8')).includes(part));
+const UNIT = ['src/**/*.test.ts', 'tools/**/*.test.{ts,js}'];
 /** Plain `npm test`. It is one project, so that all its files share the loaded modules. */
 const quick = {
   test: {
@@ -64,12 +54,18 @@ export default defineConfig({
       {
         test: {
           name: 'e2e',
-          include: ['test/e2e/**/*.test.ts', 'test/talos/simulated.test.ts'],
+          include: isGate() ? gateList('e2e') : ['test/e2e/**/*.test.ts', 'test/talos/simulated.test.ts'],
           globalSetup: ['test/support/build-cli.js'],
           ...withProcesses,
         },
       },
-      { test: { name: 'real', include: ['test/real/**/*.test.ts', 'test/talos/cluster/*.test.ts'], ...withProcesses } },
+      {
+        test: {
+          name: 'real',
+          include: isGate() ? gateList('real') : ['test/real/**/*.test.ts', 'test/talos/cluster/*.test.ts'],
+          ...withProcesses,
+        },
+      },
       ...(process.argv.includes('--project=quick') ? [quick] : []),
       ...(process.env['ICHOR_SCENARIOS'] === undefined ? [] : [realCluster]),
     ],

@@ -1,4 +1,4 @@
-// CI: its selection of `npm test`, on Node.js 24, where the tests take a third less time. It comes from npm (a binary in a package) into a cache.
+// CI: the gate (`npm test -- --ci`), on Node.js 24, where the tests take a third less time. It comes from npm (a binary in a package) into a cache.
 import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join, delimiter } from 'node:path';

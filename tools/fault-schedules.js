@@ -1,7 +1,7 @@
 // `npm run test:faults`: random clusters and changes, with calls that fail, machines that restart and runs that are killed, on all processors.
 // `-- 300` tries 300 schedules in place of 10,000, `-- --from 20001` others, and `-- --seed 4711` one again.
 import { spawn } from 'node:child_process';
-import { appendFileSync, existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { availableParallelism, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
@@ -33,9 +33,6 @@ if (!Number.isInteger(from) || from < 0 || !Number.isInteger(count) || count < 1
   process.stderr.write('usage: npm run test:faults -- [COUNT] [--from SEED] [--seed SEED]\n');
   process.exit(1);
 }
-
-/** CI's time limit. It is not passed on: Vitest would skip whole blocks. */
-const { ICHOR_UNTIL: until, ...inherited } = process.env;
 
 ensurePackages();
 const notes = mkdtempSync(join(tmpdir(), 'ichor-faults-'));
@@ -85,7 +82,7 @@ function run({ property, ranges }) {
     cwd: root,
     signal: stop.signal,
     env: {
-      ...inherited,
+      ...process.env,
       ICHOR_SEEDS: ranges.join(','),
       ICHOR_SEED_RESULTS: results,
       ...(isReplay && { ICHOR_TRACE: '1' }),
@@ -109,17 +106,14 @@ function report() {
   return { tried: lines.length, failed };
 }
 
-function finish(isLate) {
-  stop.abort();
+function finish() {
   const { tried, failed } = report();
   for (const seed of failed)
     process.stdout.write(`FAILED seed ${seed}: \`npm run test:faults -- --seed ${seed}\` tries it again\n`);
-  if (isLate) appendFileSync(inherited.ICHOR_LATE, `not finished\t${count - tried} of ${count} fault schedules\n`);
   rmSync(notes, { recursive: true, force: true });
-  process.exit(isBroken || failed.length > 0 || (tried < count && !isLate) ? 1 : 0);
+  process.exit(isBroken || failed.length > 0 || tried < count ? 1 : 0);
 }
 
 setInterval(report, 60_000);
-if (until !== undefined) setTimeout(finish, Number(until) - Date.now(), true);
 await Promise.all(Array.from({ length: Math.min(shares.length, availableParallelism()) }, work));
-finish(false);
+finish();

@@ -1,7 +1,5 @@
 /** In a new clone Vitest knows no durations, and begins with the largest files. A slow file that begins last keeps all other processors waiting. */
-import { basename } from 'node:path';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
-import { inSelectedOrder, runsWhileTimeLasts } from '../test/support/selection.ts';
 
 /** `npm test` prints the slowest files at its end. */
 const SLOW = [
@@ -40,13 +38,6 @@ export class LongestFirst extends BaseSequencer {
       const index = SLOW.findIndex((name) => moduleId.endsWith(`/test/${name}.test.ts`));
       return index === -1 ? SLOW.length : index;
     };
-    const sorted = (await super.sort(files)).toSorted((one, other) => rank(one) - rank(other));
-    if (process.env['ICHOR_UNTIL'] === undefined) return sorted;
-    // Under a time limit, what must run goes first.
-    const later = sorted.filter(({ moduleId }) => runsWhileTimeLasts(moduleId));
-    return [
-      ...sorted.filter((file) => !later.includes(file)),
-      ...inSelectedOrder(later, ({ moduleId }) => basename(moduleId)),
-    ];
+    return (await super.sort(files)).toSorted((one, other) => rank(one) - rank(other));
   }
 }

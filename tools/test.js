@@ -2,7 +2,7 @@
 // `npm test -- FILE …` passes its arguments to Vitest.
 import { ensurePackages, run } from './install.js';
 import { chooseStages, runStages } from './stages/sequence.js';
-import { selectionNotes, STAGES, VITEST } from './stages/stages.js';
+import { gateNotes, STAGES, VITEST } from './stages/stages.js';
 import { renderSummary } from './stages/summary.js';
 
 const say = (text) => process.stdout.write(`${text}\n`);
@@ -14,9 +14,7 @@ else {
   for (const stage of request.chosen) stage.startEarly?.(request);
   const results = await runStages(request, say);
   const code = results.every(({ state }) => state === 'passed') ? 0 : 1;
-  process.stdout.write(`${renderSummary(results, request.leftOut, selectionNotes(request))}\n`, () =>
-    process.exit(code),
-  );
+  process.stdout.write(`${renderSummary(results, request.leftOut, gateNotes(request))}\n`, () => process.exit(code));
 }
 
 function readRequest() {

@@ -9,7 +9,6 @@ import { describe, expect, it } from 'vitest';
 import { missingIn, programsOf, readGuide, renderScript, updateGuide } from '../../tools/check-docs.ts';
 import { runInGuideShell } from '../support/guide-shell.ts';
 import { hasPrograms } from '../support/needs.ts';
-import { inSelectedOrder } from '../support/selection.ts';
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url));
 const PAGES = ['README.md', ...readdirSync(`${ROOT}docs/guide`).map((name) => `docs/guide/${name}`)].filter(
@@ -17,7 +16,7 @@ const PAGES = ['README.md', ...readdirSync(`${ROOT}docs/guide`).map((name) => `d
 );
 
 describe('guides', () => {
-  it.for(inSelectedOrder(PAGES, String))('%s works as written', async (page, { skip }) => {
+  it.for(PAGES)('%s works as written', async (page, { skip }) => {
     const text = readFileSync(ROOT + page, 'utf8');
     const blocks = readGuide(text);
     skip(!hasPrograms(...programsOf(blocks)));

@@ -23,7 +23,7 @@ import { addSpareMachine } from './spare-machine.ts';
 import { loadSound } from './cluster-file.ts';
 import type { RunResult } from '../../src/lifecycle/core/runner/operation.ts';
 import { traitsOf } from '../../src/lifecycle/core/step/step-kind.ts';
-import { isSelected } from './selection.ts';
+import { isGate } from './gate.ts';
 
 /** Simulated machines have the names of their first nodes. `mac` says whose network card the node has. */
 interface Row {
@@ -134,11 +134,11 @@ export function testMistakesAbout(node: string, peer: string, otherRole: string)
   const cells = Object.entries(mistakesAbout(node, peer, otherRole)).flatMap(([name, mistake]) =>
     Object.keys(STATES).flatMap((state) => [true, false].map((answers) => ({ name, mistake, state, answers }))),
   );
-  // A selection runs each mistake and operation in one of the states.
+  // The gate runs each mistake and operation in one of the states.
   const variants = Object.keys(STATES).length * 2;
   const operationsOf = (index: number) =>
-    OPERATION_NAMES.filter((_, operation) =>
-      isSelected({ row: Math.floor(index / variants) + operation, variant: index % variants, variants }),
+    OPERATION_NAMES.filter(
+      (_, operation) => !isGate() || (Math.floor(index / variants) + operation) % variants === index % variants,
     );
   describe.each(cells)(`${node}: $name, the old machine $state, Kubernetes answers: $answers`, (cell) => {
     const { nodes, named, meant, disputed } = cell.mistake;

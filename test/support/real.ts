@@ -13,6 +13,7 @@ import { basename, join, resolve } from 'node:path';
 import { condaPackages, condaPath, installCondaPackage } from './conda.ts';
 import { poll } from './poll.ts';
 import { installPypiPackage, pypiPackages, pypiPath } from './pypi.ts';
+import { gateList, isGate } from './gate.ts';
 
 const BUILD_FLAGS = ['-trimpath', '-ldflags=-s -w'];
 /** No debug data, and no inlining outside Go's own library: about half the time to compile. A program does the same, so these are in no key. */
@@ -25,11 +26,19 @@ export interface RealOptions {
 }
 
 /**
- * The path of a built program, or undefined. With CI=true or ICHOR_TEST_REAL=1 its absence is an error: a green run must have run it. If
- * ICHOR_BUILT lists the Go programs that the run has built, the others may be absent.
+ * The path of a built program, or undefined. With CI=true or ICHOR_TEST_REAL=1 its absence is an error: a green run must have run it. The gate
+ * uses no Go program that it does not build, even if the cache has it.
  */
 export function real(name: string, options: RealOptions = {}): string | undefined {
   const env = options.env ?? process.env;
+  if (
+    isGate(env) &&
+    !gateList('talosPrograms').includes(name) &&
+    goPrograms(options).some((one) => one.name === name)
+  ) {
+    noteSkip(`needs ${name}, which only \`npm test -- --all\` builds`, env);
+    return undefined;
+  }
   const override = env[overrideVariable(name)] ?? '';
   if (override !== '') {
     if (!existsSync(override)) throw new Error(`${overrideVariable(name)} names ${override}, which does not exist`);
@@ -41,9 +50,7 @@ export function real(name: string, options: RealOptions = {}): string | undefine
     note(env, 'ICHOR_TOOK_PART', name);
     return path;
   }
-  const isOptional =
-    env['ICHOR_BUILT']?.split(' ').includes(name) === false && goPrograms(options).some((one) => one.name === name);
-  if (!isOptional && (env['CI'] === 'true' || env['ICHOR_TEST_REAL'] === '1')) {
+  if (env['CI'] === 'true' || env['ICHOR_TEST_REAL'] === '1') {
     throw new Error(`the real program ${name} is not built: ${howToBuild(name)}`);
   }
   noteSkip(`needs ${name}, which is not built: ${howToBuild(name)}`, env);

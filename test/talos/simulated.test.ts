@@ -1,7 +1,6 @@
 /** The scenarios of the real cluster on the simulator. A difference between the two is a defect of the simulator. */
 import { resolve } from 'node:path';
 import { noteSkip } from '../support/real.ts';
-import { inSelectedOrder } from '../support/selection.ts';
 import { DEFAULT_TALOS } from './cluster/versions.ts';
 import { testScenarios } from './lab/scenario.ts';
 import { openScenarioBackend } from './lab/simulated-backend.ts';
@@ -11,9 +10,6 @@ for (const [name, fault] of Object.entries(KNOWN_FAILURES))
   noteSkip(`the scenario ${name} fails (${fault}): run \`npm run test:talos -- ${name}\``);
 
 testScenarios(
-  inSelectedOrder(
-    SCENARIOS.filter(({ name, isRealOnly }) => !(name in KNOWN_FAILURES) && isRealOnly !== true),
-    ({ name }) => name,
-  ),
+  SCENARIOS.filter(({ name, isRealOnly }) => !(name in KNOWN_FAILURES) && isRealOnly !== true),
   { open: openScenarioBackend, talos: DEFAULT_TALOS, logs: resolve('tmp/scenarios/simulator') },
 );

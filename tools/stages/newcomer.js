@@ -1,5 +1,5 @@
 // Runs the tests as a new contributor has them: in a copy, as an ordinary user, in a foreign locale, and without real programs. Under root on Linux there
-// is no network either. The other stages cannot see a test that forgets to skip, because CI installs every program for them.
+// is no network either. The other stages cannot see a test that forgets to skip, because every program is installed for them.
 import { execFileSync } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -15,8 +15,8 @@ const NOBODY = '65534';
 const OFFLINE = ['unshare', '--net', 'sh', '-c', 'ip link set lo up && exec "$@"', 'sh'];
 const AS_NOBODY = ['setpriv', `--reuid=${NOBODY}`, `--regid=${NOBODY}`, '--clear-groups'];
 
-/** `path` is where Node.js and the other programs are looked for. CI leaves out what its other stages have run. */
-export async function testAsNewcomer(path, vitest, { isCi, niceness }) {
+/** `path` is where Node.js and the other programs are looked for. */
+export async function testAsNewcomer(path, vitest, niceness) {
   const home = realpathSync(mkdtempSync(join(tmpdir(), 'ichor-newcomer-')));
   const remove = () => rmSync(home, { recursive: true, force: true });
   process.once('exit', remove);
@@ -42,7 +42,7 @@ export async function testAsNewcomer(path, vitest, { isCi, niceness }) {
       niceness,
     );
 
-  await (isCi ? run('env', 'ICHOR_UNIT_PART=newcomer', 'npm', 'test', '--', 'quick') : run('npm', 'test'));
+  await run('npm', 'test');
   const tests = ['env', `ICHOR_E2E_CLI=${home}/ichor/dist/cli/main.cjs`, 'node', ...vitest];
   // These need real programs, so each must skip. The others are only loaded: no test has an empty name.
   await run(...tests, '--project=real');

@@ -17,8 +17,9 @@ export function chooseStages(stages, args) {
   const { from = names[0], all = false, ci = false } = values;
   const unknown = [from, ...positionals].find((name) => !names.includes(name));
   if (unknown !== undefined) throw new Error(`There is no stage ${unknown}. The stages are: ${names.join(', ')}.`);
-  const chosen = stages.slice(names.indexOf(from)).filter(({ name, onRequest, isSample }) => {
+  const chosen = stages.slice(names.indexOf(from)).filter(({ name, onRequest, isSample, isOutsideGate }) => {
     if (positionals.length > 0) return positionals.includes(name);
+    if (isOutsideGate) return all;
     return all || ci ? !isSample : onRequest === undefined;
   });
   if (chosen.length === 0) throw new Error(`No chosen stage is left from ${from} on. Name the stages, or add --all.`);

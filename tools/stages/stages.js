@@ -1,6 +1,5 @@
 // The stages of `npm test` and CI, quickest first. Each prepares what it needs, so that it can run alone.
-import { execFileSync } from 'node:child_process';
-import { readdirSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { root } from '../install.js';
 import { execute, inBackground } from './commands.js';
@@ -32,17 +31,7 @@ const OLD_NODE_SUITES = [
 /** tools/ci.js passes on the PATH that it had before it added Node.js 24. */
 const OLD_NODE_PATH = process.env.ICHOR_OLD_NODE_PATH ?? process.env.PATH;
 
-/** What real Talos runs. */
-const TALOS_PROGRAMS = [
-  'machined-1.14.1',
-  'etcd-of-talos-1.14.1',
-  'talosctl-1.14.1',
-  'containerd',
-  'containerd-shim-runc-v2',
-  'node-parts',
-];
-/** kwok plays the nodes in the suites of the ready-made Kubernetes and Helm. */
-const CI_PROGRAMS = [...TALOS_PROGRAMS, 'kwok-0.8.0'];
+const GATE = JSON.parse(readFileSync(join(root, 'tools/stages/gate.json'), 'utf8'));
 const ORACLES = readdirSync(join(root, 'test/real/programs')).filter((name) => /^(oracle|talos-documents)-/.test(name));
 
 /** If so, the real programs are set up, and a test fails when its program is missing. */
@@ -51,18 +40,19 @@ function isRealRequired({ isAll, isCi }) {
 }
 
 const installPrograms = onlyOnce((request) => isRealRequired(request) && execute([...SETUP, '--packages']));
-const buildTalos = building(() => TALOS_PROGRAMS, 0);
+const buildTalos = building(() => GATE.talosPrograms, 0);
 const buildOracles = building(({ isCi }) => (isCi ? [] : ORACLES));
-const buildOthers = building(({ isCi }) => (isCi ? CI_PROGRAMS : ['--builds']));
+const buildOthers = building(({ isCi }) => (isCi ? GATE.talosPrograms : ['--builds']));
 const buildCli = onlyOnce(() => execute(['node', 'tools/build.js', '--cli']));
 /** Fifty schedules of each property, in the time in which other stages wait for processes and sockets. */
-const runSchedules = onlyOnce((request) =>
-  inBackground(execute(['node', 'tools/fault-schedules.js', '300', '--from', '0'], timeLimit(request, 58), 19)),
+const runSchedules = onlyOnce(() =>
+  inBackground(execute(['node', 'tools/fault-schedules.js', '300', '--from', '0'], {}, 19)),
 );
 
 /**
  * Plain `npm test` runs the stages without `onRequest`, and prints that text of the others. `--all` and `--ci` leave out a stage that `isSample`, since the
- * others include it. `startEarly` begins background work before the first stage. `projects` are those of Vitest that the stage runs whole with `--all`.
+ * others include it. `--ci` also leaves out one that `isOutsideGate`.
+ * `startEarly` begins background work before the first stage. `projects` are those of Vitest that the stage runs whole with `--all`.
  */
 export const STAGES = [
   { name: 'static', run: inOrder(() => execute(['node', 'tools/check.js']), buildCli) },
@@ -87,16 +77,20 @@ export const STAGES = [
     onRequest: 'scenarios on real Talos, which need root and cgroup v1',
     startEarly: buildTalos,
     projects: ['talos'],
-    run: inOrder(installPrograms, buildTalos, () => execute(['node', 'tools/test-talos.js', 'ci'], REPORT_FILES)),
+    run: inOrder(installPrograms, buildTalos, ({ isCi }) =>
+      execute(
+        ['node', 'tools/test-talos.js', 'ci', ...(isCi ? [] : ['network-kept', 'kubernetes-upgrade'])],
+        REPORT_FILES,
+      ),
+    ),
   },
   // The real cluster leaves half of the processor time unused.
   {
     name: 'newcomer',
+    isOutsideGate: true,
     runsBeside: 'talos',
     onRequest: 'plain `npm test` in a copy, without root, network or real programs',
-    run: inOrder(installPrograms, ({ isCi }) =>
-      testAsNewcomer(OLD_NODE_PATH, VITEST, { isCi, niceness: BESIDE_TALOS }),
-    ),
+    run: inOrder(installPrograms, () => testAsNewcomer(OLD_NODE_PATH, VITEST, BESIDE_TALOS)),
   },
   {
     name: 'old-node',
@@ -109,50 +103,38 @@ export const STAGES = [
     runsBeside: 'talos',
     onRequest: "all of test/contract, with every row of the tables; the comparisons with Talos' libraries",
     startEarly: buildOracles,
-    ...testing(['contract'], [installPrograms, buildCli, buildOracles], { niceness: BESIDE_TALOS, lastMinute: 38 }),
+    ...testing(['contract'], [installPrograms, buildCli, buildOracles], BESIDE_TALOS),
   },
   // These two projects share a stage because one keeps the processors busy while the other waits.
   {
     name: 'e2e',
     onRequest: 'all of test/e2e, the guides, all simulated scenarios, and the tests with real programs',
     startEarly: buildOthers,
-    ...testing(['e2e', 'real'], [installPrograms, buildCli, buildOthers], { lastMinute: 50 }),
+    ...testing(['e2e', 'real'], [installPrograms, buildCli, buildOthers]),
   },
   // Last, so that the schedules use the time in which all other stages wait.
   { name: 'faults', onRequest: '300 fault schedules', startEarly: runSchedules, run: runSchedules },
 ];
 
-/** What CI's selection has left out, beyond the suites that are skipped by name. */
-export function selectionNotes({ isCi, chosen }) {
-  if (!isCi || !chosen.some(({ name }) => name === 'contract' || name === 'e2e')) return [];
+/** What the gate leaves out of the stages that it runs, beyond the suites that are skipped by name. */
+export function gateNotes({ isCi }) {
+  if (!isCi) return [];
   return [
-    `Commit ${commit()} chose one of six states for each row of the mistaken-* tables, and the order of the simulator's suites.`,
-    `\`ICHOR_SELECTION=${commit()} npm test -- contract e2e\` repeats those rows without a time limit, and \`npm test -- --all\` runs everything.`,
+    'The gate runs a sixth of the mistaken-* tables, and of the stage e2e the files in tools/stages/gate.json. `npm test -- --all` runs the rest.',
   ];
-}
-
-function commit() {
-  return execFileSync('git', ['rev-parse', 'HEAD'], { cwd: root, encoding: 'utf8' }).slice(0, 8);
 }
 
 function bin(name) {
   return join(root, 'node_modules/.bin', name);
 }
 
-/** After this minute of its run, CI starts no test that `runsWhileTimeLasts`, and ends the fault schedules. */
-function timeLimit({ isCi }, minute) {
-  if (!isCi || minute === undefined) return {};
-  return { ICHOR_UNTIL: String(performance.timeOrigin + minute * 60_000), ICHOR_LATE: REPORT_FILES.ICHOR_LATE };
-}
-
-function testing(projects, preparations, { niceness, lastMinute } = {}) {
+function testing(projects, preparations, niceness) {
   const run = (request) => {
     const env = {
       ...REPORT_FILES,
       ICHOR_E2E_CLI: join(root, 'dist/cli/main.cjs'),
       ...(isRealRequired(request) && { ICHOR_TEST_REAL: '1' }),
-      ...(request.isCi && { ICHOR_BUILT: CI_PROGRAMS.join(' '), ICHOR_SELECTION: commit(), ICHOR_UNIT_PART: 'unit' }),
-      ...timeLimit(request, lastMinute),
+      ...(request.isCi && { ICHOR_GATE: '1' }),
     };
     return execute(['node', ...VITEST, ...projects.map((name) => `--project=${name}`), ...REPORTERS], env, niceness);
   };

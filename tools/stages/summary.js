@@ -8,10 +8,7 @@ process.once('exit', () => rmSync(folder, { recursive: true, force: true }));
 
 /** The environment variables that name the files to which tests and the reporter append lines. */
 export const REPORT_FILES = Object.fromEntries(
-  ['ICHOR_SKIPS', 'ICHOR_TOOK_PART', 'ICHOR_FILE_TIMES', 'ICHOR_FAILURES', 'ICHOR_LATE'].map((name) => [
-    name,
-    join(folder, name),
-  ]),
+  ['ICHOR_SKIPS', 'ICHOR_TOOK_PART', 'ICHOR_FILE_TIMES', 'ICHOR_FAILURES'].map((name) => [name, join(folder, name)]),
 );
 
 export function renderSummary(results, leftOut, notes = []) {
@@ -24,7 +21,6 @@ export function renderSummary(results, leftOut, notes = []) {
   return [
     ...(slowest.length === 0 ? [] : ['The ten slowest test files, in seconds:', ...slowest, programs]),
     ...readLines(REPORT_FILES.ICHOR_SKIPS).map((line) => `SKIPPED ${line}`),
-    ...lateFiles(),
     ...notes,
     ...(leftOut.length === 0 ? [] : ['Only `npm test -- --all` or `npm test -- STAGE` runs:']),
     ...leftOut.map(({ name, onRequest }) => `  ${name.padEnd(10)}${onRequest}`),
@@ -34,14 +30,6 @@ export function renderSummary(results, leftOut, notes = []) {
       ({ name, state, seconds }) => `  ${name.padEnd(10)}${state}${seconds === undefined ? '' : ` in ${seconds} s`}`,
     ),
   ].join('\n');
-}
-
-function lateFiles() {
-  const late = readLines(REPORT_FILES.ICHOR_LATE).map((line) => line.split('\t'));
-  return [...new Set(late.map(([how]) => how))].map((how) => {
-    const files = late.flatMap(([one, file]) => (one === how ? [file] : []));
-    return `SKIPPED ${how} within CI's time (${files.length}): ${files.join(', ')}`;
-  });
 }
 
 function readLines(file) {

@@ -174,8 +174,8 @@ export const SCENARIOS: readonly Scenario[] = [
   secureKeyLists,
 ];
 
-/** What CI runs on the real cluster, within 20 minutes. */
-const IN_CI: readonly Scenario[] = [bringUp, liveSettings, secretVariables, networkKept, kubernetesUpgrade];
+/** What CI runs on the real cluster: a bring-up, a change, and the one that guards against leaks. */
+const IN_CI: readonly Scenario[] = [bringUp, liveSettings, secretVariables];
 
 /** Scenarios that show a fault of Ichor, with the fault. `npm test` and CI leave them out and say so; `npm run test:talos` runs them. */
 export const KNOWN_FAILURES: Readonly<Record<string, string>> = {};
