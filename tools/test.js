@@ -1,4 +1,4 @@
-// `npm test [-- [STAGE …] [--all | --ci] [--from STAGE] [--keep-going]]` runs the stages of tools/stages/stages.js, and stops at the first that fails.
+// `npm test [-- [STAGE …] [--all | --ci] [--from STAGE] [--shard I/N] [--keep-going]]` runs the stages of tools/stages/stages.js, and stops at the first that fails.
 // `npm test -- FILE …` passes its arguments to Vitest.
 import { ensurePackages, run } from './install.js';
 import { chooseStages, runStages } from './stages/sequence.js';

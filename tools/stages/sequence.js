@@ -5,6 +5,7 @@ const OPTIONS = {
   all: { type: 'boolean' },
   ci: { type: 'boolean' },
   from: { type: 'string' },
+  shard: { type: 'string' },
   'keep-going': { type: 'boolean' },
 };
 
@@ -24,7 +25,14 @@ export function chooseStages(stages, args) {
   });
   if (chosen.length === 0) throw new Error(`No chosen stage is left from ${from} on. Name the stages, or add --all.`);
   const leftOut = stages.filter((stage) => stage.onRequest !== undefined && !chosen.includes(stage));
-  return { chosen, leftOut, keepsGoing: values['keep-going'] === true, isAll: all, isCi: ci && !all };
+  return {
+    chosen,
+    leftOut,
+    keepsGoing: values['keep-going'] === true,
+    isAll: all,
+    isCi: ci && !all,
+    shard: values.shard,
+  };
 }
 
 /** A stage gets the request, and fails by rejecting. Resolves with a result for each stage, including those that did not run. */

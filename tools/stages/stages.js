@@ -136,7 +136,11 @@ function testing(projects, preparations, niceness) {
       ...(isRealRequired(request) && { ICHOR_TEST_REAL: '1' }),
       ...(request.isCi && { ICHOR_GATE: '1' }),
     };
-    return execute(['node', ...VITEST, ...projects.map((name) => `--project=${name}`), ...REPORTERS], env, niceness);
+    const files = [
+      ...projects.map((name) => `--project=${name}`),
+      ...(request.shard ? [`--shard=${request.shard}`] : []),
+    ];
+    return execute(['node', ...VITEST, ...files, ...REPORTERS], env, niceness);
   };
   return { projects, run: inOrder(...preparations, run) };
 }

@@ -6,6 +6,7 @@ import { chooseStages } from './sequence.js';
 import { STAGES } from './stages.js';
 import { gateList } from '../../test/support/gate.ts';
 import { real } from '../../test/support/real.ts';
+import { LongestFirst } from '../test-order.ts';
 
 const output = (command, args, env = {}) =>
   execFileSync(command, args, { cwd: root, encoding: 'utf8', env: { PATH: process.env.PATH, ...env } });
@@ -47,4 +48,14 @@ test('the gate uses no Go program that it does not build, even if it is there', 
   expect(real('refnode', { env })).toBe(process.execPath);
   expect(real('refnode', gate)).toBeUndefined();
   expect(real('containerd', gate)).toBe(process.execPath);
+});
+
+test.each([2, 6, 8])('%i shards have each test file once', async (count) => {
+  const files = ALL.map((file) => ({ moduleId: `${root}/${file}` }));
+  const shard = (_, index) => new LongestFirst({ config: { root, shard: { index: index + 1, count } } }).shard(files);
+
+  const run = (await Promise.all(Array.from({ length: count }, shard))).flat();
+
+  expect(run).toHaveLength(files.length);
+  expect(new Set(run).size).toBe(files.length);
 });
