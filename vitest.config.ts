@@ -28,7 +28,7 @@ const UNIT = ['src/**/*.test.ts', 'tools/**/*.test.{ts,js}'];
 const quick = {
   test: {
     name: 'quick',
-    include: [...UNIT, ...Object.keys(SAMPLE)],
+    include: ['src/**/*.test.ts', 'tools/docs.test.ts', 'tools/reference/*.test.ts', ...Object.keys(SAMPLE)],
     ...inProcess,
     env: { ...common.env, ICHOR_SAMPLE: '1', ICHOR_RUNS: '1' },
     setupFiles: [...common.setupFiles, 'test/support/take-sample.ts'],

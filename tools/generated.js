@@ -5,18 +5,20 @@ import { join } from 'node:path';
 import { root } from './install.js';
 
 /** npm script → the files it writes. Generators that need Go run in their own suite (test/conformance). */
-const GENERATORS = {
+const QUICK_GENERATORS = {
   'gen:schema': ['schema'],
   'gen:lint': ['.oxlintrc.json'],
   'gen:docs': ['docs/reference'],
-  'gen:api': ['api'],
 };
+/** The report of the public types takes longer than all others, so only the stage `package` asks for it. */
+const isApi = process.argv.includes('--api');
+const GENERATORS = isApi ? { 'gen:api': ['api'] } : QUICK_GENERATORS;
 
 const { scripts } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
 const state = (paths) =>
   spawnSync('git', ['status', '--porcelain', '--', ...paths], { cwd: root, encoding: 'utf8' }).stdout +
   spawnSync('git', ['diff', '--', ...paths], { cwd: root, encoding: 'utf8' }).stdout;
-let failed = !isProtoFresh();
+let failed = !isApi && !isProtoFresh();
 for (const [script, paths] of Object.entries(GENERATORS)) {
   if (scripts[script] === undefined) continue;
   const before = state(paths);

@@ -59,8 +59,9 @@ export const STAGES = [
   { name: 'quick', isSample: true, ...testing(['quick'], [installPrograms, buildCli]) },
   {
     name: 'package',
-    onRequest: 'unused files and exports (knip), and the package as npm packs it (publint, attw)',
+    onRequest: 'the public types, unused files and exports (knip), and the package as npm packs it (publint, attw)',
     run: inOrder(
+      () => execute(['node', 'tools/generated.js', '--api']),
       () => execute([bin('knip')]),
       () => execute(['node', 'tools/prepare.js']),
       () => execute([bin('publint'), '--strict']),
@@ -69,7 +70,7 @@ export const STAGES = [
   },
   {
     name: 'unit',
-    onRequest: 'the unit tests alone; with more random cases in CI',
+    onRequest: 'the unit tests with all their cases, and the tests of the tools',
     ...testing(['unit'], [installPrograms]),
   },
   {

@@ -174,7 +174,7 @@ describe.each([
   ['v1.13.9', [...LEGACY, ...DOCUMENTED]],
   ['v1.14.1', DOCUMENTED],
 ])('the settings of a Talos %s config become keys that render the same config', (talos, cases) => {
-  it.each(cases)('%s', async (_, patches, keys) => {
+  it.each(sampled(cases))('%s', async (_, patches, keys) => {
     const { text, file, changed } = await importOf(generated(talos, patches));
 
     expect(file.nodes.cp, text).toMatchObject(keys);

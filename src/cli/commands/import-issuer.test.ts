@@ -4,12 +4,15 @@ import { CommandFolder } from '../../../test/support/cli-in-process.ts';
 import { loadSound } from '../../../test/support/cluster-file.ts';
 import { configOf } from '../../render/configured.ts';
 import { valueAt } from '../../spec/patch-facts.ts';
+import { sampled } from '../../../test/support/runs.ts';
 
 const COMMON = 'clusterName: t\ntalosVersion: v1.14.1\nkubernetesVersion: v1.36.3';
 
 test.each(
-  ['talhelper', 'topf', 'talosctl'].flatMap((tool) =>
-    ['https://10.0.4.11', 'https://10.0.4.11:6443/'].map((url) => [tool, url]),
+  sampled(
+    ['talhelper', 'topf', 'talosctl'].flatMap((tool) =>
+      ['https://10.0.4.11', 'https://10.0.4.11:6443/'].map((url) => [tool, url]),
+    ),
   ),
 )('import %s keeps the token issuer %s on Talos 1.14', async (tool, url) => {
   const folder = new CommandFolder();

@@ -5,6 +5,7 @@ import { CommandFolder } from '../../../test/support/cli-in-process.ts';
 import { loadSound } from '../../../test/support/cluster-file.ts';
 import { configOf } from '../../render/configured.ts';
 import { machinesFor } from '../../sim/from-cluster.ts';
+import { sampled } from '../../../test/support/runs.ts';
 
 const VIP = 'vip: { ip: 10.0.4.9 }';
 const DISK = 'installDisk: /dev/sda';
@@ -24,19 +25,21 @@ nodes: [{ hostname: a, ipAddress: 10.0.4.11, controlPlane: true, ${node} }]\n`,
 }
 
 test.each(
-  [
-    'interface: eno1',
-    'deviceSelector: { physical: true }',
-    'deviceSelector: { hardwareAddr: "02:00:00:00:00:01" }',
-  ].flatMap((link) =>
+  sampled(
     [
-      'dhcp: false',
-      'ignore: true',
-      VIP,
-      `${VIP}, mtu: 0, addresses: [], routes: [], vlans: []`,
-      `${VIP}, dhcp: true, dhcpOptions: { ipv4: false }`,
-      `dhcp: false }, { interface: eno2, ${VIP}`,
-    ].map((keys) => `{ ${link}, ${keys} }`),
+      'interface: eno1',
+      'deviceSelector: { physical: true }',
+      'deviceSelector: { hardwareAddr: "02:00:00:00:00:01" }',
+    ].flatMap((link) =>
+      [
+        'dhcp: false',
+        'ignore: true',
+        VIP,
+        `${VIP}, mtu: 0, addresses: [], routes: [], vlans: []`,
+        `${VIP}, dhcp: true, dhcpOptions: { ipv4: false }`,
+        `dhcp: false }, { interface: eno2, ${VIP}`,
+      ].map((keys) => `{ ${link}, ${keys} }`),
+    ),
   ),
 )('default DHCP stays on with %s', async (devices) => {
   const { text, stderr } = await imported(`${DISK}, networkInterfaces: [${devices}]`);
