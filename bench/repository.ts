@@ -2,15 +2,15 @@
  * `ichor rehearse` and `ichor plan` of three nodes whose chain is in a Flux repository: with the chain's releases alone, with 150, and with
  * 1,500. The figures are processor time, since a rehearsal also waits for simulated machines.
  */
-import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { inMaintenance, said, startIchor } from './command.ts';
 import { CHAIN_KEYS, CHAIN_SIZE, fluxRepository } from './flux-repository.ts';
-import { benchEnvironment, median, type BenchResult } from './measure.ts';
+import { median, type BenchResult } from './measure.ts';
 import { specOf } from './simulated-cluster.ts';
+import { processorSeconds } from './processor-time.ts';
 
 const [USUAL, LARGE] = [150, 1_500];
 const ROUNDS = 3;
@@ -63,23 +63,7 @@ function resultsOf(command: string, [alone = 0, usual = 0, large = 0]: readonly 
 async function inTurn(folders: readonly string[], words: readonly string[], exit: number): Promise<readonly number[]> {
   const all = folders.map((): number[] => []);
   for (let round = 0; round < ROUNDS; round += 1)
-    for (const [index, folder] of folders.entries()) all[index]?.push(await processorSeconds(folder, words, exit));
+    for (const [index, folder] of folders.entries())
+      all[index]?.push(await processorSeconds(folder, [process.execPath, resolve('bin/ichor.js'), ...words], exit));
   return all.map(median);
-}
-
-/** The last line of the shell's `times` has the user and system time of its children. */
-async function processorSeconds(cwd: string, words: readonly string[], exit: number): Promise<number> {
-  const script = '"$@" >&2; code=$?; times; exit $code';
-  const child = spawn('sh', ['-c', script, 'sh', process.execPath, resolve('bin/ichor.js'), ...words], {
-    cwd,
-    env: { ...benchEnvironment(), XDG_STATE_HOME: join(cwd, 'state') },
-    stdio: ['ignore', 'pipe', 'pipe'],
-  });
-  let [times, output] = ['', ''];
-  child.stdout.on('data', (chunk: Buffer) => (times += chunk.toString()));
-  child.stderr.on('data', (chunk: Buffer) => (output += chunk.toString()));
-  const [code] = await once(child, 'close');
-  if (code !== exit) throw new Error(`ichor ${words.join(' ')} ended with ${String(code)}: ${output.slice(-1_500)}`);
-  const parts = [...times.matchAll(/(\d+)m([\d.]+)s/g)].slice(-2);
-  return parts.reduce((sum, [, minutes, seconds]) => sum + Number(minutes) * 60 + Number(seconds), 0);
 }
