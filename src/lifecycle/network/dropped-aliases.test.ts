@@ -18,3 +18,17 @@ test.each([
 
   expect(withoutAliases({ running, next }, [{ name: 'eno1', alias: 'primary', altNames: [] }])).toBe(expected);
 });
+
+test.each([
+  ['net0', 'net%d', 'net%d', false],
+  ['net12', 'net%d', 'net%d', false],
+  ['lan10', 'lan1%d', 'lan1%d', false],
+  ['net0', 'net%d', 'net0', false],
+  ['net0', 'net%d', 'lan%d', true],
+  ['network', 'network', 'net%d', true],
+])('beside a bond, the link %s of the alias %s is renamed for the alias %s: %s', (alias, before, after, isRenamed) => {
+  const configWith = (name: string): string => config(`kind: LinkAliasConfig\nname: ${name}`, BOND, ...on(alias));
+  const change = { running: configWith(before), next: configWith(after) };
+
+  expect(withoutAliases(change, [{ name: 'eno1', alias, altNames: [] }]) !== undefined).toBe(isRenamed);
+});

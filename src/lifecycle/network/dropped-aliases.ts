@@ -7,6 +7,7 @@ import { sleep, timeoutSignal } from '../../base/system.ts';
 import { settingDifferences } from '../../observe/machine-config/diff.ts';
 import { readAll } from '../../talos-api/resources/kind.ts';
 import { linkKind, type Link } from '../../talos-api/resources/links.ts';
+import { aliasFor } from '../../talos/effective/link-alias.ts';
 import { openNode, type OpenNode } from '../core/step/change-node.ts';
 import { readRunningConfig, sendConfig } from '../core/step/send-config.ts';
 import type { StepContext, StepTools } from '../core/step/step-context.ts';
@@ -60,8 +61,8 @@ export function withoutAliases(
 ): string | undefined {
   // This schema keeps every value as it is written.
   const [documents = [], wanted = []] = [running, next].map((text) => parseAllDocuments(text, { schema: 'failsafe' }));
-  const kept = new Set(namesOf(wanted, 'LinkAliasConfig'));
-  const dropped = links.filter(({ alias }) => alias !== '' && !kept.has(alias));
+  const kept = namesOf(wanted, 'LinkAliasConfig').map(String);
+  const dropped = links.filter(({ alias }) => alias !== '' && aliasFor(alias, kept) === undefined);
   const isJoining = ['BondConfig', 'BridgeConfig'].some((kind) => namesOf(wanted, kind).length > 0);
   let changes = 0;
   for (const document of isJoining ? documents : []) {

@@ -3,6 +3,7 @@ import { CelScalar, celEnv, celFunc, parse, plan } from '@bufbuild/cel';
 import { matchesGlob } from '../../images/disks/expression.ts';
 import type { ObservedLink } from '../../observe/facts/observation.ts';
 import { textAt, type ConfigRecord } from '../../talos/effective/accessors.ts';
+import { aliasFor } from '../../talos/effective/link-alias.ts';
 
 /** True only if it is certain. `net2` of the alias `net%d` needs three matching cards. */
 export function isAliasMissing(
@@ -10,16 +11,13 @@ export function isAliasMissing(
   documents: readonly ConfigRecord[],
   cards: readonly ObservedLink[],
 ): boolean {
-  const matchOf = (alias: string): string | undefined =>
-    textAt(
-      documents.find((one) => one['kind'] === 'LinkAliasConfig' && one['name'] === alias),
-      'selector',
-      'match',
-    );
-  const fixed = matchOf(name);
-  const match = fixed ?? matchOf(name.replace(/\d+$/, '%d'));
+  const aliases = documents.filter((one) => one['kind'] === 'LinkAliasConfig');
+  const names = aliases.map((one) => textAt(one, 'name') ?? '');
+  const alias = aliasFor(name, names);
+  if (alias === undefined) return false;
+  const match = textAt(aliases[names.indexOf(alias)], 'selector', 'match');
   if (match === undefined) return false;
-  const index = fixed === undefined ? Number(/\d+$/.exec(name)?.[0]) : 0;
+  const index = alias === name ? 0 : Number(name.slice(alias.indexOf('%d')));
   return cards.filter((card) => mayMatch(match, card)).length <= index;
 }
 

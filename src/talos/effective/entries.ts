@@ -3,6 +3,7 @@
  * the same link.
  */
 import type { ConfigRecord } from './accessors.ts';
+import { aliasFor } from './link-alias.ts';
 import { isRecord, listAt, mapAt, textAt, valueAt } from './accessors.ts';
 
 export type LinkSelector =
@@ -166,13 +167,12 @@ function portsOf(
   return portMacs.length === 0 ? {} : { portMacs };
 }
 
-/** An alias such as `net%d` names its links `net0`, `net1` and so on. */
 function selectorOfName(name: string, aliases: ReadonlyMap<string, LinkSelector>): LinkSelector {
   const fixed = aliases.get(name);
   if (fixed !== undefined) return fixed;
-  return aliases.has(name.replace(/\d+$/, '%d'))
-    ? { kind: 'selector', selector: { alias: name } }
-    : { kind: 'name', name };
+  return aliasFor(name, [...aliases.keys()]) === undefined
+    ? { kind: 'name', name }
+    : { kind: 'selector', selector: { alias: name } };
 }
 
 export function aliasSelector(value: ConfigRecord): LinkSelector {
