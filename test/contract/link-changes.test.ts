@@ -62,6 +62,22 @@ test('a card that joins a bond loses its alias first, and a failed trial leaves 
   expect(result, result.message).toMatchObject({ exit: 0, plan: { differences: [] } });
 });
 
+test('a run that is stopped while a node tries its bond does not send the config with the alias', async () => {
+  const bond = `{ name: bond0, bond: { mode: active-backup, deviceSelectors: [{ permanentAddr: "00:23:24:00:00:21" }] }, addresses: [10.0.4.21/24] }`;
+  const stop = new AbortController();
+  const world = await edited(withLinks(bond), {
+    onEvent(event) {
+      if (event.kind === 'step-progress' && event.step === 'change-network/w-1' && event.message === 'accepted')
+        stop.abort();
+    },
+  });
+
+  expect(await world.apply(stop.signal)).toMatchObject({ exit: 130 });
+
+  expect(await activeText(world, 'w-1')).toContain('kind: BondConfig');
+  expect(JSON.stringify(world.events)).toContain("it keeps a LinkConfig under its card's own name");
+});
+
 // @proves S3-8
 test('an address that moves to a link that is not there is not kept', async () => {
   const first = await edited(withLinks(`{ ${OWN_LINK}, addresses: [10.0.4.21/24, 10.0.4.99/24] }`));
