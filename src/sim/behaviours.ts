@@ -225,7 +225,7 @@ export const BEHAVIOURS: readonly Behaviour[] = [
   },
   {
     name: 'worker-certificate',
-    what: "A worker's secured API needs trustd to be running on a control plane.",
+    what: "A worker's secured API needs trustd to be running on a control plane whose firewall admits the worker to port 50001.",
     mark: 'read in source',
     source: 'siderolabs/talos secrets/api.go (worker certificates come from trustd)',
   },
@@ -307,7 +307,7 @@ export const BEHAVIOURS: readonly Behaviour[] = [
   },
   {
     name: 'firewall',
-    what: 'The ingress firewall filters new TCP connections to the Talos API, the Kubernetes API and etcd, and those of a probe to the kubelet. It passes all pod traffic. Open Talos API connections survive. etcd members lose contact immediately, whereas real ones keep their open connections.',
+    what: 'The ingress firewall filters new TCP connections to the Talos API, trustd, the Kubernetes API and etcd, and those of a probe to a node, also from a pod on that node. It passes all traffic between pods. Open Talos API connections survive. etcd members lose contact immediately, whereas real ones keep their open connections.',
     mark: 'read in source',
     source: 'siderolabs/talos internal/app/machined/pkg/controllers/network/nftables_chain_config.go',
   },

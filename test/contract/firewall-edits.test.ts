@@ -6,8 +6,10 @@ import { broughtUp, edited, FILE, line } from '../support/edited-cluster.ts';
 import { activeText, operatorWorld, type OperatorWorld } from '../support/example-world.ts';
 
 const BLOCK = '{ apiVersion: v1alpha1, kind: NetworkDefaultActionConfig, ingress: block }';
-const open = (name: string, ports: string, protocol = 'tcp'): string =>
-  `{ apiVersion: v1alpha1, kind: NetworkRuleConfig, name: ${name}, portSelector: { ports: [${ports}], protocol: ${protocol} }, ingress: [{ subnet: 10.0.4.0/24 }] }`;
+const NODES = '10.0.4.0/24';
+const NODES_AND_PODS = '10.0.0.0/8';
+const open = (name: string, ports: string, protocol = 'tcp', subnet = NODES_AND_PODS): string =>
+  `{ apiVersion: v1alpha1, kind: NetworkRuleConfig, name: ${name}, portSelector: { ports: [${ports}], protocol: ${protocol} }, ingress: [{ subnet: ${subnet} }] }`;
 const TALOS = open('talos', '50000-50001, 6443');
 const VXLAN = open('vxlan', '4789', 'udp');
 const KUBELET = open('kubelet', '10250');
@@ -70,7 +72,7 @@ test('a rule that was added by hand keeps its port open, until the run prunes it
 /** The file does not tell the address of cp-1, so only the trial can show that a rule leaves it out. */
 const withDhcp = (patches: readonly string[]): string => file(patches).replace('address: 10.0.4.11', 'address: dhcp');
 const CONSENT = { confirmed: ['interrupt:cp-1'] };
-const WRONG_SOURCE = KUBELET.replace('10.0.4.0/24', '10.0.5.0/24');
+const WRONG_SOURCE = open('kubelet', '10250', 'tcp', '10.0.5.0/24');
 const dhcp = once(() => broughtUp(withDhcp([])));
 const closedBefore = once(() => broughtUp(withDhcp([WRONG_SOURCE])));
 
@@ -93,4 +95,19 @@ test.each([
 
   expect(await world.apply()).toMatchObject({ exit: 0 });
   expect(await activeText(world, 'w-1')).toContain('NetworkRuleConfig');
+});
+
+test.each([
+  [NODES, true],
+  ['10.0.4.11/32', false],
+])('with port 50001 open for %s, a worker that boots gets its certificate: %s', async (subnet, isSigned) => {
+  const world = await edited(FILE);
+  const config = `${await activeText(world, 'cp-1')}---\n${open('trustd', '50001', 'tcp', subnet)}\n`;
+  await world.ask('cp-1', (session) => session.applyConfiguration({ config, mode: 'no-reboot' }));
+
+  world.simulation.power('w-1', 'off');
+  world.simulation.power('w-1', 'on');
+  await world.clock.advance(180_000);
+
+  expect(world.simulation.view('w-1').run?.apiCertificate !== undefined).toBe(isSigned);
 });

@@ -1,6 +1,7 @@
 /** The result of a probe's client pod. Packets are not simulated, so a test fails only for the causes that are written here. */
 import { acceptsConnections } from '../machine/firewall.ts';
-import { listAt, textAt, type Tree } from '../machine/tree.ts';
+import { acceptsPeer } from '../machine/peer-traffic.ts';
+import { flagAt, listAt, textAt, type Tree } from '../machine/tree.ts';
 import { isDnsAddressServed } from './dns-address.ts';
 import { nodesLeftOnFlannel } from './flannel.ts';
 import { storedObjects } from './manifests.ts';
@@ -37,15 +38,20 @@ function failedServices(snapshot: ClusterSnapshot, pod: KubernetesObject): reado
   return [...(hasProxy ? [] : ['service']), ...(hasServer && isDnsAddressServed(snapshot) ? [] : ['dns'])];
 }
 
-/** A node sends from its Node's first address. */
+/** A node sends from its Node's first address. A pod that calls its own node is not masqueraded, and sends from that Node's pod range. */
 function failedPorts({ cluster, world }: ClusterSnapshot, pod: KubernetesObject): readonly string[] {
   const nodes = Object.values(cluster.kubernetes.nodes);
-  const [source = ''] = nodes.find(({ name }) => name === textAt(pod, 'spec', 'nodeName'))?.addresses ?? [];
+  const own = nodes.find(({ name }) => name === textAt(pod, 'spec', 'nodeName'));
+  const caller = world.machines[own?.machine ?? '']?.run;
+  if (own === undefined || caller === undefined) return [];
   return wordsOf(pod, 'PORTS').flatMap((word) => {
     const [name = '', host = '', port] = word.split(',');
-    if (name === 'pod') return [];
-    const target = world.machines[nodes.find(({ addresses }) => addresses.includes(host))?.machine ?? ''];
-    const firewall = target?.run?.config?.facts.network.firewall;
-    return acceptsConnections(firewall, Number(port), [`${source}/${source.includes(':') ? 128 : 32}`]) ? [] : name;
+    const called = world.machines[nodes.find(({ addresses }) => addresses.includes(host))?.machine ?? '']?.run;
+    if (name === 'pod' || called === undefined) return [];
+    const isOpen =
+      called === caller && flagAt(pod, 'spec', 'hostNetwork') !== true
+        ? acceptsConnections(called.config?.facts.network.firewall, Number(port), [own.podCidr])
+        : acceptsPeer(called, Number(port), caller, own.addresses.slice(0, 1));
+    return isOpen ? [] : name;
   });
 }

@@ -3,9 +3,13 @@ import { memberOf, updateMember } from '../cluster/etcd.ts';
 import { updateNode } from '../cluster/kubernetes.ts';
 import { isBootstrapToken } from '../cluster/secret-objects.ts';
 import type { ConfigFacts } from './config.ts';
+import { networkOf } from './network.ts';
+import { acceptsPeer } from './peer-traffic.ts';
 import type { Run } from './state.ts';
 import { nodeNameOf } from './status.ts';
-import { clusterOf, runOf, updateCluster, updateRun, type Turn } from './turn.ts';
+import { clusterOf, machineOf, runOf, updateCluster, updateRun, type Turn } from './turn.ts';
+
+export const TRUSTD_PORT = 50_001;
 
 /** The issuer of apid's certificate, and the client CAs that apid accepts. A worker gets both from trustd (secrets/api.go). */
 export function apiTrustOf({ config, apiCertificate }: Run): {
@@ -31,8 +35,8 @@ function runningControlPlanes(turn: Turn, { clusterKey }: ConfigFacts): readonly
 }
 
 /**
- * Requests a certificate for the worker if needed, and returns whether its certificate is current. The worker must have trustd's token, and
- * must trust trustd's CA.
+ * Requests a certificate for the worker if needed, and returns whether its certificate is current. The worker must have trustd's token,
+ * trust trustd's CA, and pass that control plane's firewall.
  */
 export function requestWorkerCertificate(turn: Turn): boolean {
   const { config, apiCertificate, apiGeneration } = runOf(turn);
@@ -40,10 +44,13 @@ export function requestWorkerCertificate(turn: Turn): boolean {
   const { facts } = config;
   const asked = certificateRequestKey(facts);
   if (apiCertificate?.asked === asked) return true;
-  for (const { services, config: theirs } of runningControlPlanes(turn, facts)) {
+  for (const plane of runningControlPlanes(turn, facts)) {
+    const { services, config: theirs } = plane;
     const issuer = theirs?.facts.talosCa?.crt;
     if (theirs === undefined || issuer === undefined || services['trustd']?.state !== 'Running') continue;
     if (theirs.facts.secrets.trustdToken !== facts.secrets.trustdToken || !talosCas(facts).includes(issuer)) continue;
+    const ips = networkOf(machineOf(turn), facts.network, turn.world.seed).addresses.map(({ ip }) => ip);
+    if (!acceptsPeer(plane, TRUSTD_PORT, runOf(turn), ips)) continue;
     updateRun(turn, {
       apiCertificate: { issuer, clientCas: talosCas(theirs.facts), asked },
       apiGeneration: apiGeneration + 1,

@@ -15,7 +15,8 @@ import { seededHex } from '../seeded.ts';
 import type { Simulation } from '../simulation.ts';
 import { loopbackIsInCertificate } from '../versions.ts';
 import { createDirectTransport } from './direct-transport.ts';
-import { apiServerAt, isOpenAt, machineAt, runsTrustd, TALOS_PORT, TRUSTD_PORT } from './reach.ts';
+import { TRUSTD_PORT } from '../machine/follow-secrets.ts';
+import { apiServerAt, isOpenAt, machineAt, runsTrustd, TALOS_PORT } from './reach.ts';
 import { apiTrustOf } from '../machine/follow-secrets.ts';
 
 export type InProcessCaller =

@@ -9,7 +9,6 @@ import { apiTrustOf } from '../machine/follow-secrets.ts';
 import type { World } from '../machine/turn.ts';
 
 export const TALOS_PORT = 50_000;
-export const TRUSTD_PORT = 50_001;
 export const KUBERNETES_PORT = 6_443;
 
 /** The running machine that is reachable at the address. Machines are assumed not to share an address. */

@@ -12,6 +12,7 @@ import { isRunningView, type RunningView } from '../machine/resources/resource.t
 import type { MachineView } from '../machine/view.ts';
 import type { Simulation } from '../simulation.ts';
 import { socketKey, type SocketAddress } from '../../base/world.ts';
+import { TRUSTD_PORT } from '../machine/follow-secrets.ts';
 import {
   endpointOf,
   isApiServer,
@@ -21,7 +22,6 @@ import {
   runsTrustd,
   TALOS_PORT,
   talosAuthority,
-  TRUSTD_PORT,
   dnsRecords,
 } from './reach.ts';
 import { kubernetesIdentity, maintenanceIdentity, secureIdentity } from './certificates.ts';
