@@ -28,7 +28,7 @@ const FIREWALL = [
   '{ apiVersion: v1alpha1, kind: NetworkDefaultActionConfig, ingress: block }',
   rule('apid', '50000', 'tcp', '0.0.0.0/0'),
   rule('kubernetes-api', '6443', 'tcp', '0.0.0.0/0, except: 10.9.0.0/16'),
-  rule('cluster', '10250, 50001', 'tcp', '10.0.4.0/24'),
+  rule('cluster', '10250, 50001', 'tcp', '10.0.0.0/8'),
   rule('etcd', '2379-2380', 'tcp', '10.0.4.0/24'),
   rule('vxlan', '4789', 'udp', '10.0.4.0/24'),
 ].join(', ');

@@ -111,3 +111,65 @@ test.each([
 
   expect(world.simulation.view('w-1').run?.apiCertificate !== undefined).toBe(isSigned);
 });
+
+const WITHOUT_PODS = [...WITHOUT_KUBELET, open('kubelet', '10250', 'tcp', NODES)];
+const METRICS = 'features: { metrics-server: { install: true } }\n';
+
+test('a firewall without the pods stops a run only if it is new and Ichor installs metrics-server', async () => {
+  expect(await stoppedFor(await edited(file(WITHOUT_PODS) + METRICS))).toEqual(['10250']);
+
+  const inside = await edited(file(WITHOUT_PODS), CONSENT);
+  expect(await inside.apply()).toMatchObject({ exit: 0 });
+  expect(JSON.stringify(inside.events)).toContain('firewall of w-1, its own pods cannot reach its kubelet');
+
+  expect((await inside.plan()).plan.steps).toEqual([]);
+  const later = file([...WITHOUT_PODS, open('web', '443')]) + METRICS;
+  expect(await stoppedFor(await operatorWorld(later, { inside }))).toEqual([]);
+});
+
+/** Three control planes and a worker, with a firewall on cp-2 only. cp-3 and w-1 use DHCP. */
+const mixed = (...patches: readonly string[]): string =>
+  `${FILE}${line('cp-2', 12)}${line('cp-3', 13)}`
+    .replaceAll(/address: 10\.0\.4\.(13|21)/g, 'address: dhcp')
+    .replace('cp-2: { ', `cp-2: { patches: [${patches.join(', ')}], `);
+const mixedCluster = once(() => broughtUp(mixed()));
+const onlyForCp1 = (ports: string): string => open('narrow', ports, 'tcp', '10.0.4.11/32');
+
+test('the trial calls each required port from each of its clients', async () => {
+  const world = await edited(mixed(onlyForCp1('2379-2380, 6443, 10250, 50000-50001')), {}, mixedCluster);
+
+  const { exit, message } = await world.apply();
+
+  expect(exit, message).toBe(3);
+  expect(message?.replace('the new firewall of cp-2 was not kept: ', '').split('; ').toSorted()).toEqual([
+    'cp-3 cannot reach its Talos API (TCP port 50000)',
+    'cp-3 cannot reach its etcd (TCP port 2379)',
+    'cp-3 cannot reach its etcd (TCP port 2380)',
+    'cp-3 cannot reach its kubelet (TCP port 10250)',
+    'cp-3 w-1 cannot reach its API server (TCP port 6443)',
+    'w-1 cannot reach its trustd (TCP port 50001)',
+  ]);
+  expect(await activeText(world, 'cp-2')).not.toContain('NetworkRuleConfig');
+});
+
+test.each([
+  ['50000', 0],
+  ['50001', 3],
+])('a file that accepts closed ports leaves a DHCP node out of port %s: exit %i', async (port, exit) => {
+  const world = await edited(mixed(onlyForCp1(port)) + ACCEPT, {}, mixedCluster);
+
+  expect(await world.apply()).toMatchObject({ exit });
+});
+
+test('a port without a rule stops the run for a DHCP worker, unless it is closed already', async () => {
+  const rules = [BLOCK, VXLAN, open('talos', '2379-2380, 6443, 10250, 50000')];
+  const inside = await edited(mixed(...rules), {}, mixedCluster);
+  expect(await stoppedFor(inside)).toEqual(['50001']);
+
+  const config = `${await activeText(inside, 'cp-2')}${rules.map((rule) => `---\n${rule}\n`).join('')}`;
+  await inside.ask('cp-2', (session) => session.applyConfiguration({ config, mode: 'no-reboot' }));
+  const later = await operatorWorld(mixed(...rules, open('web', '443')), { inside });
+
+  expect(await later.apply()).toMatchObject({ exit: 0 });
+  expect(await activeText(later, 'cp-2')).toContain('name: web');
+});

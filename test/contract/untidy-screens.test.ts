@@ -129,7 +129,7 @@ describe('findings', { timeout: 120_000 }, () => {
     const open = (ports: string, protocol: string): string =>
       document(
         'NetworkRuleConfig',
-        `name: ${protocol}, portSelector: { ports: [${ports}], protocol: ${protocol} }, ingress: [{ subnet: 10.0.4.0/24 }]`,
+        `name: ${protocol}, portSelector: { ports: [${ports}], protocol: ${protocol} }, ingress: [{ subnet: 10.0.0.0/8 }]`,
       );
     const block = document('NetworkDefaultActionConfig', 'ingress: block');
     const patches = [block, open('50000-50001, 6443, 2379-2380', 'tcp'), open('4789', 'udp')];

@@ -1,4 +1,4 @@
-/** The objects of a probe. They meet the Pod Security level `restricted`, apart from the host's network for `hostClientPod`, and Kubernetes deletes them if Ichor is killed. */
+/** The objects of a probe. They meet the Pod Security level `restricted`, apart from the host's network for `portClientPod`, and Kubernetes deletes them if Ichor is killed. */
 import { isIPv6 } from 'node:net';
 import { expiringJob, testPod } from '../../kubernetes/addons/test-pod.ts';
 import type { Manifest } from '../../kubernetes/port.ts';
@@ -79,10 +79,10 @@ export function podPort(ip: string): Port {
   return { name: 'pod', host: ip, port: PORT };
 }
 
-/** Connects from the node's own network, as its services do. */
-export function hostClientPod(
+/** With `hostNetwork` it connects from the node's own network, as the node's services do. */
+export function portClientPod(
   { name, image }: ProbeSpec,
-  nodeName: string,
+  place: { readonly nodeName: string; readonly hostNetwork: boolean },
   index: number,
   ports: readonly Port[],
 ): Manifest {
@@ -91,7 +91,7 @@ export function hostClientPod(
     name: `${name}-client-${index}`,
     image,
     script: PORTS_SCRIPT,
-    spec: { ...POD, nodeName, hostNetwork: true },
+    spec: { ...POD, ...place },
     container: { ...CONTAINER, env },
   });
 }

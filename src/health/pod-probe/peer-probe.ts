@@ -1,6 +1,6 @@
 /** Opens new connections from other nodes to one node's ports, and to a pod on it. Talos has no call for that. */
 import type { ProbeResult } from '../object-evidence.ts';
-import { hostClientPod, podPort, serverPod, type Port } from './manifests.ts';
+import { podPort, portClientPod, serverPod, type Port } from './manifests.ts';
 import {
   failuresOf,
   hasVerdict,
@@ -16,6 +16,7 @@ import {
 export interface PeerProbe extends ProbeSetting {
   /** The name of the Node that is called. */
   readonly target: string;
+  /** The target itself stands for its own pods, and calls from the pod network. */
   readonly peers: readonly { readonly node: string; readonly ports: readonly Port[] }[];
 }
 
@@ -31,7 +32,9 @@ export function runPeerProbe(probe: PeerProbe): Promise<readonly ProbeResult[]> 
       return nodes.map((node) => ({ ...result, node }));
     }
     const manifests = peers.map(({ node, ports }, index) =>
-      hostClientPod(probe, node, index, [...ports, podPort(ipOf(server))]),
+      node === target
+        ? portClientPod(probe, { nodeName: node, hostNetwork: false }, index, ports)
+        : portClientPod(probe, { nodeName: node, hostNetwork: true }, index, [...ports, podPort(ipOf(server))]),
     );
     const clients = await runPods(probe, objects, manifests, hasVerdict);
     const events = clients.every(hasVerdict) ? [] : await objects.events();

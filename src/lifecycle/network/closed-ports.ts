@@ -7,6 +7,7 @@ import { configOf } from '../../render/configured.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { closedPortFindings, closedPorts, type ClosedPort } from '../../spec/lint/firewall.ts';
 import { withConfigs } from '../../spec/lint/registry.ts';
+import { portId } from '../../spec/lint/required-ports.ts';
 import type { NodeSpec } from '../../spec/model.ts';
 import { isFirewallDocument, type EffectiveFirewall } from '../../talos/effective/firewall.ts';
 import type { Draft } from '../core/step/draft.ts';
@@ -30,8 +31,9 @@ export function closedPortStops(draft: Draft): readonly Finding[] {
   const before = changes.flatMap((one) => (one.isRunning ? closedPorts(cluster, one.node, one.before) : []));
   const after = changes.flatMap((one) => closedPorts(cluster, one.node, one.after));
   const closingSteps = (port: ClosedPort): readonly Step[] => {
+    if (port.need.mayBeUnused === true) return [];
     const { isRunning = false, steps = [] } = changes.find(({ node }) => node === port.node) ?? {};
-    const known = before.filter(({ need }) => need.protocol === port.need.protocol && need.port === port.need.port);
+    const known = before.filter(({ need }) => portId(need) === portId(port.need));
     const own = known.find(({ node }) => node === port.node);
     // A new node may get the firewall that its cluster runs.
     const isNew = isRunning ? port.peers.some((peer) => own?.peers.includes(peer) !== true) : known.length === 0;

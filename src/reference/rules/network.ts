@@ -92,8 +92,8 @@ export const NETWORK_RULES = {
     { breaks: ['bootstrap'] },
   ],
   'firewall-closes-port': [
-    'warning',
-    'A firewall rule blocks a port that another node needs. Established connections keep working, so the failure appears only later. It stops a run that would close the port.',
+    'warning or notice',
+    'A firewall rule blocks a port that another node or a pod needs. Established connections keep working, so the failure appears only later. The warning stops a run that would close the port. For pods it is a notice, unless Ichor installs metrics-server.',
     'Allow the port with a NetworkRuleConfig.',
     { breaks: ['install', 'config'] },
   ],

@@ -21,6 +21,14 @@ export function cniPorts(cni: Cni, ofPlane: EffectiveKubernetes | undefined): re
   return product === 'calico' ? calicoPorts(mapAt(values, 'calicoNetwork')) : [];
 }
 
+/** True if the CNI's values may give pods addresses outside the pod ranges of the machine config. */
+export function hasOwnPodRanges(cni: Cni, ranges: readonly string[]): boolean {
+  const { product, values = {} } = (cni.kind === 'none' ? cni.install : undefined) ?? {};
+  if (product === 'cilium') return (textAt(values, 'ipam', 'mode') ?? 'kubernetes') !== 'kubernetes';
+  const pools = listAt(values, 'calicoNetwork', 'ipPools').flatMap((pool) => textAt(pool, 'cidr') ?? []);
+  return pools.some((cidr) => !ranges.includes(cidr));
+}
+
 function tunnelPort(port: number): CniPort {
   return { protocol: 'udp', port, effectIfClosed: 'pods do not reach pods on other nodes' };
 }

@@ -1,5 +1,5 @@
 /**
- * Checks that the firewall allows the ports needed between nodes. Established connections survive a rule change, so a bad rule passes its
+ * Checks that the firewall allows the ports that nodes and pods need. Established connections survive a rule change, so a bad rule passes its
  * trial and breaks the cluster days later.
  */
 import { groupBy } from '../../base/node-names.ts';
@@ -8,9 +8,10 @@ import { byRule } from '../../reference/rules/rules.ts';
 import type { EffectiveConfig } from '../../talos/effective/effective-config.ts';
 import type { EffectiveFirewall, FirewallRule } from '../../talos/effective/firewall.ts';
 import type { Finding } from '../finding.ts';
-import { isInside, passesSubnetFilter } from '../ip.ts';
+import { isInside, overlaps, parseCidr, passesSubnetFilter } from '../ip.ts';
 import { wantedIp, type NodeSpec } from '../model.ts';
-import { cniPorts, type CniPort } from './cni-ports.ts';
+import { hasOwnPodRanges } from './cni-ports.ts';
+import { isClient, portId, requiredPorts, type RequiredPort } from './required-ports.ts';
 import { documentPosition, type ConfigRule, type ConfiguredCluster } from './rule.ts';
 
 export const firewallRules: readonly ConfigRule[] = [
@@ -34,63 +35,11 @@ function checkReplies(cluster: ConfiguredCluster): readonly Finding[] {
   });
 }
 
-interface RequiredPort extends CniPort {
-  /** The role that must accept the traffic. Default: all nodes. */
-  readonly on?: NodeSpec['role'];
-  readonly from?: NodeSpec['role'];
-}
-
-const REQUIRED_PORTS: readonly RequiredPort[] = [
-  {
-    protocol: 'tcp',
-    port: 2379,
-    on: 'controlplane',
-    from: 'controlplane',
-    effectIfClosed: 'no control plane can join etcd',
-  },
-  {
-    protocol: 'tcp',
-    port: 2380,
-    on: 'controlplane',
-    from: 'controlplane',
-    effectIfClosed: 'etcd members cannot reach each other',
-  },
-  { protocol: 'tcp', port: 50_001, on: 'controlplane', from: 'worker', effectIfClosed: 'workers get no certificate' },
-  {
-    protocol: 'tcp',
-    port: 50_000,
-    from: 'controlplane',
-    effectIfClosed: 'talosctl cannot reach the node through a control plane',
-  },
-  { protocol: 'tcp', port: 10_250, from: 'controlplane', effectIfClosed: '`kubectl logs` and `kubectl exec` fail' },
-];
-
-/** KubeSpan carries all other traffic between nodes, and Talos does not filter inside the tunnel. */
-const KUBESPAN: RequiredPort = {
-  protocol: 'udp',
-  port: 51_820,
-  effectIfClosed: 'KubeSpan cannot connect the two nodes',
-};
-
-function requiredPorts(cluster: ConfiguredCluster, { kubeSpan, kubernetes }: EffectiveConfig): readonly RequiredPort[] {
-  if (kubeSpan) return [KUBESPAN];
-  const plane = cluster.nodes.find(({ role }) => role === 'controlplane');
-  return [
-    ...REQUIRED_PORTS,
-    {
-      protocol: 'tcp',
-      port: kubernetes.apiPort,
-      on: 'controlplane',
-      effectIfClosed: 'kubelets do not reach this API server',
-    },
-    ...cniPorts(cluster.network.cni, plane && cluster.configOf(plane)?.kubernetes),
-  ];
-}
-
-/** A port that a node's firewall closes for nodes that need it. */
+/** A port that a node's firewall closes for clients that need it. */
 export interface ClosedPort {
   readonly node: NodeSpec;
   readonly need: RequiredPort;
+  /** For the node's own pods, the node itself. */
   readonly peers: readonly NodeSpec[];
   /** The port is closed for every node that needs it. */
   readonly isForAll: boolean;
@@ -107,18 +56,23 @@ export function closedPorts(
 ): readonly ClosedPort[] {
   const config = cluster.configOf(node);
   if (config === undefined || firewall === undefined || (!firewall.blocks && firewall.rules.length === 0)) return [];
-  return requiredPorts(cluster, config).flatMap((need) => {
-    if (need.on !== undefined && need.on !== node.role) return [];
+  const pods = podRangesOf(cluster, node);
+  return requiredPorts(cluster, node).flatMap((need) => {
+    if (need.isInTunnel === true) return [];
     const rules = firewall.rules.filter((rule) => coversPort(rule, need));
-    const needing = cluster.nodes.filter((other) => other !== node && (need.from ?? other.role) === other.role);
+    const needing = cluster.nodes.filter((other) => isClient(need, other, node));
     // If the default action is accept, each rule drops the sources that it does not list (network/nftables_chain_config.go).
-    const isOpenFor = (ip: string): boolean =>
-      firewall.blocks ? rules.some((rule) => allowsSource(rule, ip)) : rules.every((rule) => allowsSource(rule, ip));
-    if (need.isFromPods && config.kubernetes.pods.some((range) => isOpenFor(range.replace(/\/.*/, '')))) return [];
+    const isOpen = (allows: (rule: FirewallRule) => boolean): boolean =>
+      firewall.blocks ? rules.some(allows) : rules.every(allows);
+    // Any rule may admit an unknown address. Without a rule, a blocked port is closed for it too.
+    const isOpenForPods = (): boolean =>
+      isOpen((rule) => pods.length === 0 || pods.some((range) => allowsPartOf(rule, range)));
+    if (need.isFromPods && isOpenForPods()) return [];
     const peers = needing.filter((other) => {
       if (need.protocol === 'esp') return firewall.blocks;
+      if (need.from === 'own-pods') return !isOpenForPods();
       const ip = sourceAddressOf(cluster, other, need);
-      return ip !== undefined && !isOpenFor(ip);
+      return !isOpen((rule) => ip === undefined || allowsSource(rule, ip));
     });
     if (peers.length === 0) return [];
     return { node, need, peers, isForAll: peers.length === needing.length, rule: rules[0]?.name, firewall };
@@ -134,23 +88,42 @@ export interface PortFinding {
 /** Each message names all nodes on which the same line of the file closes the port. */
 export function closedPortFindings(cluster: ConfiguredCluster, closed: readonly ClosedPort[]): readonly PortFinding[] {
   const placed = closed.map((one) => ({ ...one, one, where: positionOf(cluster, one) }));
-  const byLine = groupBy(placed, ({ need, where }) => JSON.stringify([need.protocol, need.port, where]));
+  const byLine = groupBy(placed, ({ need, where }) => JSON.stringify([portId(need), where]));
+  const warned = new Set(
+    placed.flatMap(({ need, where }) => (need.mayBeUnused === true ? [] : JSON.stringify([need.port, where]))),
+  );
   return [...byLine.values()].flatMap((alike) => {
     const [{ need, where }] = alike;
+    const severity: Finding['severity'] = alike.every((one) => one.need.mayBeUnused === true) ? 'notice' : 'warning';
+    // A line that closes the port for nodes too has its warning already.
+    if (severity === 'notice' && warned.has(JSON.stringify([need.port, where]))) return [];
     const nodes = alike.map(({ node }) => `\`${node.name}\``).join(', ');
     const isIpsec = need.protocol === 'esp';
     const effect = isIpsec
       ? "drops the ESP packets of Cilium's IPsec"
       : `closes ${need.protocol.toUpperCase()} port ${need.port} for ${peersText(alike)}`;
     const message = `the firewall of ${nodes} ${effect}: ${need.effectIfClosed}`;
-    const hint = isIpsec
-      ? 'No NetworkRuleConfig can allow ESP. Use `encryption.type: wireguard`, or the default action `accept`.'
-      : 'Open the port with a NetworkRuleConfig. Established connections keep working, so the failure appears only later.';
+    const problem: Finding = { severity, rule: 'firewall-closes-port', message, hint: hintFor(cluster, alike[0]) };
     return [...groupBy(alike, ({ node, firewall }) => JSON.stringify([node.role, firewall])).values()].map((same) => ({
-      finding: { ...byRule('firewall-closes-port'), message, hint, node: same[0].node.name, ...(where && { where }) },
+      finding: { ...problem, node: same[0].node.name, ...(where && { where }) },
       ports: same.map(({ one }) => one),
     }));
   });
+}
+
+function hintFor(cluster: ConfiguredCluster, { node, need }: ClosedPort): string {
+  if (need.protocol === 'esp')
+    return 'No NetworkRuleConfig can allow ESP. Use `encryption.type: wireguard`, or the default action `accept`.';
+  if (need.from !== 'own-pods')
+    return 'Open the port with a NetworkRuleConfig. Established connections keep working, so the failure appears only later.';
+  const ranges = podRangesOf(cluster, node).join(', ');
+  return `Add the pods' range${ranges && ` (${ranges})`} to the \`ingress\` of a NetworkRuleConfig for this port.`;
+}
+
+/** Empty if the file does not tell them. */
+function podRangesOf(cluster: ConfiguredCluster, node: NodeSpec): readonly string[] {
+  const ranges = cluster.configOf(node)?.kubernetes.pods ?? [];
+  return hasOwnPodRanges(cluster.network.cni, ranges) ? [] : ranges;
 }
 
 function positionOf(cluster: ConfiguredCluster, { node, rule }: ClosedPort): Finding['where'] {
@@ -160,10 +133,11 @@ function positionOf(cluster: ConfiguredCluster, { node, rule }: ClosedPort): Fin
 }
 
 function peersText(ports: readonly [ClosedPort, ...ClosedPort[]]): string {
+  const { from } = ports[0].need;
+  if (from === 'own-pods') return 'pods on the same node';
   const peers = [...new Set(ports.flatMap((one) => one.peers))];
   if (peers.length === 1 || !ports.every(({ isForAll }) => isForAll))
-    return peers.map((peer) => `\`${peer.name}\` (${wantedIp(peer)})`).join(', ');
-  const { from } = ports[0].need;
+    return peers.map((peer) => `\`${peer.name}\` (${wantedIp(peer) ?? 'no fixed address'})`).join(', ');
   return from === undefined ? 'all other nodes' : `all ${from === 'worker' ? 'workers' : 'control planes'}`;
 }
 
@@ -211,9 +185,9 @@ function checkReturnTraffic(cluster: ConfiguredCluster, node: NodeSpec, config: 
 }
 
 /** The node's source address for this traffic. Undefined if the node uses DHCP or a different network. */
-function sourceAddressOf(cluster: ConfiguredCluster, node: NodeSpec, { port }: RequiredPort): string | undefined {
+function sourceAddressOf(cluster: ConfiguredCluster, node: NodeSpec, { service }: RequiredPort): string | undefined {
   const [ip, config] = [wantedIp(node), cluster.configOf(node)];
-  const subnets = (port === 2379 || port === 2380 ? config?.etcdSubnets : config?.nodeSubnets) ?? [];
+  const subnets = (service === 'etcd' ? config?.etcdSubnets : config?.nodeSubnets) ?? [];
   const isUsed =
     ip !== undefined && (subnets.every((subnet) => subnet.startsWith('!')) || passesSubnetFilter(ip, subnets));
   return isUsed ? ip : undefined;
@@ -226,5 +200,17 @@ function coversPort({ protocol, ports }: FirewallRule, need: RequiredPort): bool
 function allowsSource({ sources }: FirewallRule, ip: string): boolean {
   return (
     sources.some(({ subnet }) => isInside(ip, subnet)) && !sources.some(({ except }) => isInside(ip, except ?? ''))
+  );
+}
+
+/** A part is enough, since the file does not tell which part of the pods' range a node gets. */
+function allowsPartOf({ sources }: FirewallRule, range: string): boolean {
+  const wanted = parseCidr(range);
+  if (wanted === undefined) return true;
+  const admitted = sources.flatMap(({ subnet }) => parseCidr(subnet) ?? []);
+  const excepted = sources.flatMap(({ except }) => parseCidr(except ?? '') ?? []);
+  return (
+    admitted.some((cidr) => overlaps(cidr, wanted)) &&
+    !excepted.some((cidr) => cidr.prefix <= wanted.prefix && overlaps(cidr, wanted))
   );
 }
