@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { guideFirewall } from '../../../test/support/guide-firewall.ts';
 import { lint, lintWith, rules, type Edit } from '../../../test/support/linted.ts';
 
 const BLOCK = '{ apiVersion: v1alpha1, kind: NetworkDefaultActionConfig, ingress: block }';
@@ -111,9 +112,17 @@ test.each<[string, readonly Edit[], readonly string[]]>([
   ['pods that are excepted', [kubeletFor('10.0.0.0/8, except: 10.244.0.0/16')], [`notice ${PODS}`]],
   ['pods that are admitted', [kubeletFor(LAN, '10.244.0.0/16')], []],
   ["a part of the pods' range", [kubeletFor(LAN, '10.244.3.0/24')], []],
-  ["pods in Cilium's own pool", [patches(rule('k', '10250', `subnet: ${LAN}`)), cilium('ipam: { mode: cluster-pool }')], []],
+  [
+    "pods in Cilium's own pool",
+    [patches(rule('k', '10250', `subnet: ${LAN}`)), cilium('ipam: { mode: cluster-pool }')],
+    [],
+  ],
   ['pods beside KubeSpan', [patches(KUBESPAN, rule('k', '10250', `subnet: ${LAN}`))], [`notice ${PODS}`]],
-  ['pods of a control plane', [patches(rule('api', '6443', `subnet: ${LAN}`))], ['notice 6443 for pods on the same node']],
+  [
+    'pods of a control plane',
+    [patches(rule('api', '6443', `subnet: ${LAN}`))],
+    ['notice 6443 for pods on the same node'],
+  ],
   ["somebody else's metrics-server", [kubeletFor(LAN), metrics('{}')], [`notice ${PODS}`]],
   ["Ichor's metrics-server", [kubeletFor(LAN), metrics('{ install: true }')], [`warning ${PODS}`]],
   ['a DHCP worker that a rule may admit', [DHCP, patches(BLOCK, TALOS, KUBELET, VXLAN)], []],
@@ -126,4 +135,8 @@ test.each<[string, readonly Edit[], readonly string[]]>([
   const found = (await lint(...edits)).filter(({ rule: name }) => name === 'firewall-closes-port');
 
   expect(found.map(({ severity, message }) => `${severity} ${/port ([^:]+)/.exec(message)?.[1]}`)).toEqual(expected);
+});
+
+test("the guide's firewall closes no port for nodes or pods", async () => {
+  expect(rules(await lintWith(guideFirewall(LAN)))).toEqual(rules(await lint()));
 });

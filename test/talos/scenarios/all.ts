@@ -40,7 +40,7 @@ import { vmLockedVolume, vmStateEncryption, vmVolumes } from './vm-volumes.ts';
 import { watching } from './watching.ts';
 import { doctorCures } from './doctor-cures.ts';
 import { doctorPairs } from './doctor-pairs.ts';
-import { firewallTrial, wrongClusterDns } from './probed-changes.ts';
+import { firewallOfGuide, firewallTrial, wrongClusterDns } from './probed-changes.ts';
 import { secretVariables } from './secret-variables.ts';
 import {
   singleInstall,
@@ -100,6 +100,7 @@ export const SCENARIOS: readonly Scenario[] = [
   backupAndRestore,
 
   doctorCures,
+  firewallOfGuide,
   doctorNetwork,
   doctorSettings,
   doctorFirstDay,

@@ -1,9 +1,11 @@
 /** Changes that only the probe's pods show to be wrong. */
 import { expect } from 'vitest';
-import { addressOf } from '../cluster/site.ts';
+import { parse } from 'yaml';
+import { guideFirewall } from '../../support/guide-firewall.ts';
+import { addressOf, SITE } from '../cluster/site.ts';
 import type { Lab } from '../lab/lab.ts';
 import type { Scenario } from '../lab/scenario.ts';
-import { talosctl } from './doctor.ts';
+import { kubectl, talosctl } from './doctor.ts';
 
 function patchNode(lab: Lab, node: string, patch: object): void {
   lab.edit((file) => (file.nodes[node] = { ...file.nodes[node], patches: [patch] }));
@@ -38,7 +40,7 @@ const KUBELET_RULE = {
   kind: 'NetworkRuleConfig',
   name: 'kubelet',
   portSelector: { ports: [10_250], protocol: 'tcp' },
-  ingress: [{ subnet: '10.5.0.0/27' }],
+  ingress: [{ subnet: '10.5.0.0/27' }, { subnet: '10.244.0.0/16' }],
 };
 
 export const firewallTrial: Scenario = {
@@ -67,5 +69,37 @@ export const firewallTrial: Scenario = {
     expect(await config()).toContain('NetworkRuleConfig');
     lab.write(base);
     await lab.ichor('apply --yes');
+  },
+};
+
+export const firewallOfGuide: Scenario = {
+  name: 'firewall-guide',
+  title: "the guide's firewall passes its trial, and a pod reaches its own kubelet only with the pods' range",
+  on: { controlPlanes: 1, workers: 1 },
+  isRealOnly: true,
+  makesFaults: true,
+  async run(lab) {
+    const base = lab.file;
+    const firewall = guideFirewall(SITE.subnet);
+    const setFirewall = (node: string, text: string): void =>
+      lab.edit((file) => Object.assign(file.nodes[node] ?? {}, parse(text)));
+    const script = `timeout 6 nc -w 3 ${addressOf('w-1')} 10250 < /dev/null && echo open || echo closed`;
+    const callKubelet = () => kubectl(lab, 'exec', 'caller', '--', 'sh', '-c', script);
+    const overrides = `--overrides=${JSON.stringify({ spec: { nodeName: 'w-1' } })}`;
+    await kubectl(lab, 'run', 'caller', '--image=busybox', overrides, '--', 'sleep', '3600');
+    await lab.eventually(async () => expect(await callKubelet()).toContain('open'));
+
+    for (const node of lab.nodes) setFirewall(node, firewall);
+    const { text } = await lab.ichor('apply --yes --confirm interrupt:cp-1');
+    expect(text).not.toMatch(/not tested: whether|cannot reach its|firewall-closes-port/);
+    expect(await callKubelet()).toContain('open');
+
+    setFirewall('w-1', firewall.replaceAll(', { subnet: 10.244.0.0/16 }', ''));
+    expect((await lab.ichor('apply --yes')).text).toContain('its own pods cannot reach its kubelet');
+    expect(await callKubelet()).toContain('closed');
+
+    await kubectl(lab, 'delete', 'pod', 'caller', '--force');
+    lab.write(base);
+    await lab.ichor('apply --yes --confirm interrupt:cp-1');
   },
 };
