@@ -26,12 +26,16 @@ export const RETRY_PAUSES_MS: readonly number[] = [500, 2_000];
 const TRANSIENT_CODE =
   /^(?:ETIMEDOUT|ECONNRESET|ECONNABORTED|EPIPE|EAI_AGAIN|UND_ERR_(?:SOCKET|RES_CONTENT_LENGTH_MISMATCH|\w+_TIMEOUT))$/;
 
-/** The same failures in the words of Helm and Git. */
+/** The same failures in the words of Helm, Git and containerd. */
 const TRANSIENT_TEXT =
-  /i\/o timeout|handshake timeout|Client\.Timeout|(?:connection|operation) timed out|connection reset|": (?:unexpected )?EOF|early EOF|Empty reply|Bad Gateway|Service Unavailable|Gateway Time-?out|returned error: 50[234]/i;
+  /i\/o timeout|handshake timeout|Client\.Timeout|(?:connection|operation) timed out|connection reset|": (?:unexpected )?EOF|early EOF|short read|Empty reply|Bad Gateway|Service Unavailable|Gateway Time-?out|returned error: 50[234]/i;
 
 export function isTransientError(reason: unknown): boolean {
   return causesOf(reason).some((cause) => TRANSIENT_CODE.test(String(fieldsOf(cause)['code'])));
+}
+
+export function isTransientText(message: string): boolean {
+  return TRANSIENT_TEXT.test(message);
 }
 
 export function isTransientStatus(status: number): boolean {
@@ -49,7 +53,7 @@ export async function retryDownload<T>(
       return await download();
     } catch (reason) {
       const message = messageOf(reason);
-      if (signal.aborted || !TRANSIENT_TEXT.test(message) || !isSafe(message)) throw reason;
+      if (signal.aborted || !isTransientText(message) || !isSafe(message)) throw reason;
     }
     await sleep(clock, pauseMs, signal);
   }

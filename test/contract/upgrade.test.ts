@@ -204,7 +204,7 @@ describe.each([
     expect(unpulled).toMatchObject({
       exit: 3,
       message: expect.stringContaining('cp-2 cannot pull'),
-      hint: expect.stringContaining('Nothing was changed'),
+      hint: expect.stringContaining('cp-2 was not changed'),
     });
     expect(untouched).toEqual([]);
     expect(result.exit, result.message).toBe(0);

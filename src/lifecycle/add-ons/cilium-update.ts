@@ -73,7 +73,9 @@ export async function pullAgentImages(images: readonly string[], context: StepCo
   const nodes = cluster.nodes.filter(({ name }) => registeredNode(name, observation) && !isNotReady(name, observation));
   for (const image of images) {
     report(`the nodes pull ${image}`);
-    const pulls = nodes.map(({ name }) => changeNode({ node: name }, context, (node) => pullImage(node, image, 'cri')));
+    const pulls = nodes.map(({ name }) =>
+      changeNode({ node: name }, context, async (node) => void (await pullImage(node, image, 'cri', context))),
+    );
     const retry = (await Promise.all(pulls)).find(({ kind }) => kind === 'retry');
     if (retry !== undefined) return retry;
   }

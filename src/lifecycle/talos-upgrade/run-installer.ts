@@ -3,7 +3,7 @@
  * installer must succeed at most once per boot: it keeps the default boot entry as the fallback and overwrites the other, so a second run
  * would overwrite the running version (siderolabs/talos bootloader/grub flip, bootloader/sdboot Upgrade).
  */
-import { IchorError, messageOf } from '../../base/errors.ts';
+import { IchorError } from '../../base/errors.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { isTalosError } from '../../talos-api/errors.ts';
 import type { OpenNode } from '../core/step/change-node.ts';
@@ -14,26 +14,11 @@ import type { Obstacle, ObstacleContext } from '../core/step/step-kind.ts';
 import type { NodeStep } from '../core/step/step.ts';
 
 /** The on-disk image store, so that the installer stays available if the drain stops an in-cluster registry. */
-const STORE = 'system';
+export const INSTALLER_STORE = 'system';
 const REASON_LINES = 3;
 const NO_ROLLBACK_HINT =
   'The installer may have deleted the previous image, so `ichor rollback` is not available until an upgrade succeeds. ';
 const KEPT_OUTPUT = 2_000;
-
-/** Resolves with the image's name in the node's store. An image that is already present is not pulled again. */
-export async function pullInstaller({ name, session, options }: OpenNode, installer: string): Promise<string> {
-  try {
-    return (await session.imagePull(installer, STORE, options)).name;
-  } catch (reason) {
-    options.signal.throwIfAborted();
-    // A broken connection says nothing about the registry, and the pull is safe to retry.
-    if (isTalosError(reason, 'unreachable')) throw reason;
-    throw new IchorError('failed', `${name} cannot pull ${installer}: ${messageOf(reason)}`, {
-      cause: reason,
-      hint: 'Nothing was changed. The node itself must reach the registry in its present state: check its name servers, its route there, `machine.registries`, and that the image exists.',
-    });
-  }
-}
 
 /**
  * True if this image is already set for the node's next boot. Throws `in-progress` while an installer is running, such as a killed run's
@@ -85,7 +70,7 @@ export async function runInstaller({ name, session, options }: OpenNode, image: 
   let output = '';
   let code: number | undefined;
   // Read the stream to its end, since Talos removes the installer's container after sending the exit code.
-  for await (const progress of session.lifecycleUpgrade({ image, store: STORE }, options)) {
+  for await (const progress of session.lifecycleUpgrade({ image, store: INSTALLER_STORE }, options)) {
     // Messages are pieces of the output, not lines.
     if (progress.kind === 'message') output = (output + progress.text).slice(-KEPT_OUTPUT);
     else code = progress.code;
@@ -135,7 +120,7 @@ async function readEndedInstaller(node: OpenNode): Promise<LastInstaller | undef
 /** Talos takes its upgrade lock before validating the request, so a request without an image only probes the lock. */
 async function throwWhileInstallerRuns({ session, options }: OpenNode): Promise<void> {
   try {
-    for await (const _ of session.lifecycleUpgrade({ image: '', store: STORE }, options));
+    for await (const _ of session.lifecycleUpgrade({ image: '', store: INSTALLER_STORE }, options));
   } catch (reason) {
     if (!isTalosError(reason, 'invalid-argument')) throw reason;
   }

@@ -48,7 +48,7 @@ async function run({ args }: BeginStep, context: StepContext): Promise<ActionOut
   for (const image of args.installer === 'ichor' ? await readCniImages(context, session) : []) {
     report(`all nodes pull ${image}`);
     const pulls = cluster.nodes.map(({ name }) =>
-      changeNode({ node: name }, context, (node) => pullImage(node, image, 'cri')),
+      changeNode({ node: name }, context, async (node) => void (await pullImage(node, image, 'cri', context))),
     );
     const retry = (await Promise.all(pulls)).find(({ kind }) => kind === 'retry');
     if (retry !== undefined) return retry;

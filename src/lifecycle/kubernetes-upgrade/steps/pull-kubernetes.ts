@@ -29,10 +29,10 @@ function imagesOf(step: PullStep): readonly string[] {
   return [...step.args.images, ...step.args.kubelet];
 }
 
-async function run(step: PullStep, { report }: StepContext, node: OpenNode): Promise<void> {
+async function run(step: PullStep, context: StepContext, node: OpenNode): Promise<void> {
   for (const image of imagesOf(step)) {
-    report(`${node.name} pulls ${image}`);
+    context.report(`${node.name} pulls ${image}`);
     // Talos keeps the kubelet's image in a different store from pod images.
-    await pullImage(node, image, step.args.kubelet.includes(image) ? 'system' : 'cri');
+    await pullImage(node, image, step.args.kubelet.includes(image) ? 'system' : 'cri', context);
   }
 }

@@ -24,6 +24,7 @@ import { followSequence } from '../../core/step/follow-sequence.ts';
 import { checkNodeHealthy, BOOT_MENU, cameUpWithoutConfig, type RecoveryArguments } from '../../core/step/node-back.ts';
 import { rebootModeOf, sendPower } from '../../core/step/node-power.ts';
 import type { Outcome } from '../../core/step/outcome.ts';
+import { pullImage } from '../../core/step/pull-image.ts';
 import { readRunningConfig, applyOrStageConfig } from '../../core/step/send-config.ts';
 import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts';
 import {
@@ -41,7 +42,7 @@ import type { NodeStep, Texts } from '../../core/step/step.ts';
 import { detectDowngrade } from '../../core/step/traits.ts';
 import { withInstallerRecorded, recordUpgradedFrom } from '../record-installer.ts';
 import { confirmInstaller } from '../record-installers.ts';
-import { isInstalledForNextBoot, otherImageObstacles, pullInstaller, runInstaller } from '../run-installer.ts';
+import { INSTALLER_STORE, isInstalledForNextBoot, otherImageObstacles, runInstaller } from '../run-installer.ts';
 import { isCustomInstaller } from '../../../images/same-installer.ts';
 import { bypassedDefault, nextBootText } from '../../../observe/facts/boot-entries.ts';
 import { recordGrubFallback } from '../grub-default.ts';
@@ -355,7 +356,7 @@ async function run(step: UpgradeStep, context: StepContext, node: OpenNode): Pro
   const installer = step.args.installer;
   await assertBootable(specOf(context, node.name), node, installer);
   context.report(`${node.name} pulls ${installer}`);
-  const image = await pullInstaller(node, installer);
+  const image = await pullImage(node, installer, INSTALLER_STORE, context);
   const isInstalled = !(await needsLegacyCall(node)) && (await isInstalledForNextBoot(node, image));
   await sendInstallerSettings(step, node, context);
   // The settings that were just sent decide on the call.
@@ -367,7 +368,7 @@ async function run(step: UpgradeStep, context: StepContext, node: OpenNode): Pro
     if (!isInstalled) {
       context.report(`${node.name} runs the installer`);
       // Pull the installer again after the drain, since Talos deletes an unused image after an hour.
-      const pulled = await pullInstaller(node, installer);
+      const pulled = await pullImage(node, installer, INSTALLER_STORE, context);
       await recordGrubFallback(context, node.name, { ...step.args, installer: pulled });
       await runInstaller(node, pulled);
       context.report(`${node.name} starts ${step.args.talos} with its next boot`);
