@@ -1,5 +1,5 @@
 /** Turns evidence into causes: runs every rule, groups consequences under their cause, and ranks the causes. Pure. */
-import type { Evidence } from './evidence.ts';
+import type { CureRequest, Evidence } from './evidence.ts';
 import {
   matcherOf,
   COMPONENTS,
@@ -17,6 +17,7 @@ import { nodeNames } from '../base/node-names.ts';
 import type { Condition } from './condition.ts';
 import { resolveRemedies, type Remedy, type RemedyCommand } from './remedy.ts';
 import { adviseByOrigin } from './origin/advice.ts';
+import { cureKey } from './origin/undo.ts';
 import { upgradeEvidence } from './older-reports.ts';
 
 export interface Fault {
@@ -51,12 +52,10 @@ export function diagnose(report: Evidence, rules: readonly Rule[] = RULES): read
   const evidence = upgradeEvidence(report);
   const roots = findRoots(evidence, rules);
   const problems = problemsAmong(roots);
-  const advise = adviseByOrigin(problems, evidence);
+  const advise = adviseByOrigin(problems, evidence, (request) => evidence.plannedCures?.[cureKey(request)]);
   const causes = problems.map((group) => {
     const following = [...roots].flatMap(([one, root]) => (one !== root && group.includes(root) ? one : []));
-    // Most nodes of a large group have the same remedy.
-    const remedies = [...new Set(group.map(({ rule, remedy = rule.remedy }) => remedy))];
-    return causeOf(group, following, new Map(remedies.map((remedy) => [remedy, advise(group, remedy)])));
+    return causeOf(group, following, new Map(remediesOf(group).map((remedy) => [remedy, advise(group, remedy)])));
   });
   const restated = restatedChecks(causes, evidence.conditions);
   return causes
@@ -68,6 +67,21 @@ export function diagnose(report: Evidence, rules: readonly Rule[] = RULES): read
 /** The faults that no other one explains. */
 export function findProblems(evidence: Evidence): readonly Problem[] {
   return problemsAmong(findRoots(evidence, RULES));
+}
+
+/** The runs whose plans `diagnose` looks for in `plannedCures`. */
+export function requestedCures(report: Evidence): readonly CureRequest[] {
+  const evidence = upgradeEvidence(report);
+  const problems = findProblems(evidence);
+  const requests = new Map<string, CureRequest>();
+  const advise = adviseByOrigin(problems, evidence, (request) => void requests.set(cureKey(request), request));
+  for (const problem of problems) for (const remedy of remediesOf(problem)) advise(problem, remedy);
+  return [...requests.values()];
+}
+
+/** Most nodes of a large group have the same remedy. */
+function remediesOf(problem: Problem): readonly Remedy[] {
+  return [...new Set(problem.map(({ rule, remedy = rule.remedy }) => remedy))];
 }
 
 type Roots = ReadonlyMap<RuleDetection, RuleDetection>;

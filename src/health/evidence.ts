@@ -58,6 +58,8 @@ export interface Evidence {
     | undefined;
   /** The items of the bootstrap chain that name nothing in Git. Only `ichor doctor` looks for them. */
   readonly missingChainItems?: readonly MissingChainItem[];
+  /** What the plans of the advised runs show, by `cureKey`. Advice without an entry promises nothing. */
+  readonly plannedCures?: Readonly<Record<string, PlannedCure>> | undefined;
   readonly probe?: readonly ProbeResult[];
   /** Findings of `ichor plan`, and about the local talosconfig. */
   readonly findings: readonly Finding[];
@@ -65,6 +67,32 @@ export interface Evidence {
   readonly conditions: readonly Condition[];
   /** Failed reads, each with its reason. */
   readonly unread: readonly string[];
+}
+
+/** The values of `--prune`, `--node` and `--confirm`. */
+export interface ApplyFlags {
+  readonly prunes: boolean;
+  readonly nodes?: readonly string[] | undefined;
+  readonly confirm: readonly string[];
+}
+
+/** The settings that a run must bring back to what the file says, and the flags to plan first. */
+export interface CureRequest {
+  readonly settings: readonly { readonly node: string; readonly name: string }[];
+  readonly flags: ApplyFlags;
+}
+
+/** What the plan of `ichor apply` with these flags shows. */
+export interface PlannedCure {
+  readonly flags: ApplyFlags;
+  /** Why the run may not correct the settings, as a sentence without a full stop. */
+  readonly obstacle?: string | undefined;
+  /** The plan's other changes, as phrases: `restart kubelet on w-1`. */
+  readonly also: readonly string[];
+  /** The pending changes that the same run may take up after the repair. */
+  readonly later: readonly string[];
+  /** The run may not cure, or has a side effect that no script should accept unseen. */
+  readonly needsDecision: boolean;
 }
 
 export interface MissingChainItem {

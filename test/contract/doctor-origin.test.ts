@@ -4,12 +4,14 @@
  */
 import { expect, test } from 'vitest';
 import { parseArgs } from 'node:util';
+import { withPlannedCures, type PlanApply } from '../../src/app/diagnosis/cure-plans.ts';
 import { withOrigins } from '../../src/app/diagnosis/origins.ts';
 import { diagnose, type Cause } from '../../src/health/diagnose.ts';
+import type { Evidence } from '../../src/health/evidence.ts';
 import { gatherEvidence } from '../../src/health/gather/gather.ts';
 import { fileOf, type Shape } from '../support/cluster-shape.ts';
 import { all, facts, inside, kube, node, type Change, problem } from '../support/doctor-evidence.ts';
-import { activeText, operatorWorld, type OperatorWorld } from '../support/example-world.ts';
+import { activeText, callsInTurn, operatorWorld, type OperatorWorld } from '../support/example-world.ts';
 
 interface Fault {
   /** A patch, whose last line is the faulty one. */
@@ -111,11 +113,21 @@ async function withCluster(shape: Shape, task: (world: OperatorWorld, sound: str
   const { plan } = await world.plan();
   expect([plan.steps, plan.differences]).toEqual([[], []]);
   await world.clock.advance(6 * 60_000);
-  expect(await askDoctor(world)).toEqual([]);
+  expect(await askDoctor(world, sound)).toEqual([]);
   clusters.set(sound, world);
 }
 
-function askDoctor(world: OperatorWorld, ...names: readonly Name[]): Promise<readonly Cause[]> {
+/** `file` is the text from which `world` was made. */
+async function askDoctor(world: OperatorWorld, file: string, ...names: readonly Name[]): Promise<readonly Cause[]> {
+  const { signal } = new AbortController();
+  const plan: PlanApply = async ({ prunes, nodes, confirm }) => {
+    const { using } = await operatorWorld(file, { inside: world, prunes, confirmed: [...confirm] });
+    return using((opened) => opened.plan(nodes === undefined ? {} : { nodes: new Set(nodes) }, signal));
+  };
+  return diagnose(await withPlannedCures(await examine(world, ...names), plan, signal));
+}
+
+function examine(world: OperatorWorld, ...names: readonly Name[]): Promise<Evidence> {
   return world.using(async (opened) => {
     const [{ signal }, { sessions }] = [new AbortController(), opened];
     const { evidence: basics } = await opened.status(signal);
@@ -125,7 +137,7 @@ function askDoctor(world: OperatorWorld, ...names: readonly Name[]): Promise<rea
       signal,
     );
     for (const name of names) (FAULTS[name] as Fault).symptom?.(evidence);
-    return diagnose(await withOrigins(evidence, { ...world, sessions }, signal));
+    return withOrigins(evidence, { ...world, sessions }, signal);
   });
 }
 
@@ -147,11 +159,11 @@ async function makeByHand(world: OperatorWorld, sound: string, ...names: readonl
   await world.clock.advance(6 * 60_000);
 }
 
-/** Runs the `ichor apply` of the printed text, and returns it. */
-async function follow(world: OperatorWorld, file: string, cause: Cause | undefined): Promise<string> {
+/** Runs the `ichor apply` of the printed text, and returns it. `asked` has the consents that the user gives when the run asks. */
+async function follow(world: OperatorWorld, file: string, cause: Cause | undefined, asked = ''): Promise<string> {
   const [, line = ''] = /`(ichor apply[^`]*)`/.exec(cause?.remedy ?? '') ?? [];
   const options = { prune: { type: 'boolean' }, node: { type: 'string' }, confirm: { type: 'string' } } as const;
-  const { values } = parseArgs({ args: line.split(' ').slice(2), options });
+  const { values } = parseArgs({ args: (line + asked).split(' ').slice(2), options });
   const flags = { prunes: values.prune === true, confirmed: values.confirm?.split(',') ?? [] };
   const request = { command: 'ichor apply', ...(values.node && { nodes: new Set(values.node.split(',')) }) };
   const { using } = await operatorWorld(file, { inside: world, ...flags });
@@ -187,9 +199,13 @@ test.each(onBoth)('Talos $talos: the printed command undoes $name by hand', ({ s
   withCluster(shape, async (world, sound) => {
     await makeByHand(world, sound, name);
 
-    const [cause] = await askDoctor(world, name);
+    const [cause] = await askDoctor(world, sound, name);
 
     expect(cause).toMatchObject({ rule: name, remedy: expect.not.stringContaining('cluster.yaml') });
+    // These hand edits have a second setting, which the same command removes.
+    const removesMore = name === 'kubelet-bad-setting' || (name === 'system-pod-errors' && shape !== NEWEST);
+    expect(cause?.commands?.[0]?.role, cause?.remedy).toBe(removesMore ? 'conditional' : 'cure');
+    expect(cause?.remedy.includes('would also remove')).toBe(removesMore);
     // Talos 1.14 has an empty list of issuers by default, which the hand edit changes.
     const isDefault = name === 'system-pod-errors' && shape === NEWEST;
     expect(await follow(world, sound, cause)).toBe(`ichor apply${isDefault ? '' : ' --prune'}${consent}`);
@@ -208,12 +224,12 @@ test.each(onBoth)('Talos $talos: the line and the printed command cure $name by 
     }
     await world.clock.advance(6 * 60_000);
 
-    const cause = (await askDoctor(faulty, name)).find(({ rule }) => rule === name);
+    const cause = (await askDoctor(faulty, text, name)).find(({ rule }) => rule === name);
 
     expect(cause?.remedy).toMatch(
       new RegExp(`^The cluster file sets \\S+ \\(cluster.yaml:${text.split('\n').length - 1}\\)\\. `),
     );
-    await follow(world, sound, cause);
+    expect(await follow(world, sound, cause, consent)).not.toContain('--confirm');
   }),
 );
 
@@ -225,7 +241,7 @@ test.each<[Shape, Name, Name]>([
   withCluster(shape, async (world, sound) => {
     await makeByHand(world, sound, ...names);
 
-    const [cause] = await askDoctor(world, ...names);
+    const [cause] = await askDoctor(world, sound, ...names);
 
     await follow(world, sound, cause);
   }),
@@ -240,13 +256,13 @@ test('a hand edit of a key that the file sets needs no --prune, unless a staged 
     const breakIt = () => send(world, withPods('many'), 'w-1', 'no-reboot').then(() => world.clock.advance(120_000));
 
     await breakIt();
-    expect(await follow(world, withPods('120'), (await askDoctor(own))[0])).toBe('ichor apply');
+    expect(await follow(world, withPods('120'), (await askDoctor(own, withPods('120')))[0])).toBe('ichor apply');
 
     await breakIt();
     await send(world, withPods('130'), 'w-1', 'staged');
-    const [cause, staged] = await askDoctor(own);
+    const [cause, staged] = await askDoctor(own, withPods('120'));
     expect(staged).toMatchObject({ rule: 'config-staged', evidence: [expect.stringContaining('max-pods to 130')] });
-    expect(cause?.remedy).toContain('also removes a staged config from w-1');
+    expect(cause?.remedy).toMatch(/would also discard the staged config .* on w-1/);
     expect(await follow(world, withPods('120'), cause)).toBe('ichor apply --prune');
     await world.apply();
   }));
@@ -256,11 +272,47 @@ test("the printed command spares another node's hand edit, and does not wait for
     await send(world, withPatches(sound, 'machine: { sysctls: { vm.swappiness: "7" } }'), 'cp-1', 'no-reboot');
     await makeByHand(world, sound, 'kubelet-bad-setting');
 
-    const [cause] = await askDoctor(await operatorWorld(sound + CLOSED, { inside: world }));
+    const [cause] = await askDoctor(await operatorWorld(sound + CLOSED, { inside: world }), sound + CLOSED);
 
     expect(await follow(world, sound + CLOSED, cause)).toBe('ichor apply --prune --node w-1 --confirm skip:window');
     expect(await activeText(world, 'cp-1')).toContain('vm.swappiness');
     await send(world, sound, 'cp-1', 'no-reboot');
+  }));
+
+test('beside an upgrade that waits for its window, the fix names that upgrade and spares the control planes', async () => {
+  const shape = { controlPlanes: 3, workers: 1 };
+  const [sound, raised] = [fileOf({ ...shape, talos: 'v1.13.8' }), fileOf(shape) + CLOSED];
+  const world = await operatorWorld(sound);
+  await world.apply();
+  await makeByHand(world, sound, 'kubelet-bad-setting');
+
+  const [cause] = await askDoctor(await operatorWorld(raised, { inside: world }), raised);
+
+  expect(cause?.commands?.[0]?.role).toBe('conditional');
+  expect(cause?.remedy).toMatch(/also [^;]*talos[^;]* on w-1/i);
+  expect(await follow(world, raised, cause)).toBe('ichor apply --prune --node w-1 --confirm skip:window');
+  expect(callsInTurn(world, 'Upgrade').filter((call) => call.startsWith('cp-'))).toEqual([]);
+  expect(await activeText(world, 'w-1')).not.toContain('max-pods');
+});
+
+test('a fix names a pending change that its run sends too, and promises nothing if its plan fails', () =>
+  withCluster(SMALL, async (world, sound) => {
+    const pending = withPatches(sound, 'machine: { sysctls: { vm.swappiness: "7" } }');
+    await makeByHand(world, sound, 'kubelet-bad-setting');
+    const failing: PlanApply = () => Promise.reject(new Error('no key'));
+
+    const [beside] = await askDoctor(await operatorWorld(pending, { inside: world }), pending);
+    const unplanned = await withPlannedCures(await examine(world), failing, new AbortController().signal);
+    const [alone] = await askDoctor(world, sound);
+
+    expect(beside?.remedy).toMatch(/--node w-1`.* would also .*change `machine\.sysctls[^`]*` on w-1/);
+    expect(unplanned.unread).toContain('the plan of a fix: no key');
+    expect([beside, diagnose(unplanned)[0]].map((one) => one?.commands?.[0]?.role)).toEqual([
+      'conditional',
+      'conditional',
+    ]);
+    expect(alone?.remedy).not.toContain('sysctls');
+    await follow(world, sound, alone);
   }));
 
 test("the printed commands undo an edit of one of Talos' objects", () =>
@@ -276,7 +328,7 @@ test("the printed commands undo an edit of one of Talos' objects", () =>
     };
     await world.withKubernetes(({ objects }) => objects.apply(place, edited, { manager: 'kubectl', force: true }));
 
-    const [cause] = await askDoctor(world);
+    const [cause] = await askDoctor(world, sound);
 
     expect(cause?.remedy).toMatch(
       /^ConfigMap kube-system\/coredns was edited by kubectl\. .* -n kube-system delete configmap\/coredns`, then/,

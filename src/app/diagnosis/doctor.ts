@@ -1,6 +1,7 @@
 /** Collects the cluster data that `ichor doctor` diagnoses. Used by both the CLI and the library. */
 import { podImages } from '../../addons/pod-images.ts';
 import { messageOf } from '../../base/errors.ts';
+import { withDeadline } from '../../base/system.ts';
 import type { Evidence } from '../../health/evidence.ts';
 import { gatherEvidence } from '../../health/gather/gather.ts';
 import { decodePem } from '../../secrets/bundle.ts';
@@ -12,6 +13,7 @@ import type { Cluster } from '../../spec/model.ts';
 import { gitHistories } from '../project/git-history.ts';
 import { addonSources } from '../runs/addon-sources.ts';
 import { findMissingChainItems } from './chain-items.ts';
+import { withPlannedCures, type PlanApply } from './cure-plans.ts';
 import { withOrigins } from './origins.ts';
 import { openBundle } from '../credentials/secrets.ts';
 import { readAndCheckTalosconfig } from '../credentials/talosconfig-check.ts';
@@ -50,12 +52,36 @@ export async function examine(
     configs: 'samples',
     isJournaled: false,
   } as const;
-  return withLifecycle(host, session, async (lifecycle) => {
+  const examined = await withLifecycle(host, session, async (lifecycle) => {
     const { evidence } = await lifecycle.status(host.signal, { isPatient: true });
     const gathered = await gatherEvidence(evidence, { ...options, sessions: lifecycle.sessions }, host.signal);
     const traced = await withOrigins(gathered, { cluster, bundle, sessions: lifecycle.sessions }, host.signal);
     return isDuringRun ? traced : withChainItems(host, cluster, traced, lifecycle.sessions.kubernetes()?.objects);
   });
+  return planCures(host, { cluster, environment, at, bundle, isDuringRun }, examined);
+}
+
+/** The time for all plans of one diagnosis. A run's diagnosis has one minute in all. */
+const PLANS_MS = { alone: 90_000, duringRun: 20_000 } as const;
+
+/** Plans as `ichor plan` does, with the file's real secrets: samples would show changes that no run makes. */
+export async function planCures(
+  host: Host,
+  { cluster, environment, at, bundle, isDuringRun = false }: Examination & { readonly bundle: SecretsBundle },
+  evidence: Evidence,
+): Promise<Evidence> {
+  const deadline = withDeadline(environment.clock, isDuringRun ? PLANS_MS.duringRun : PLANS_MS.alone, host.signal);
+  const quiet = { ...host, signal: deadline.signal, say() {} };
+  const session = { cluster, environment, at, bundle, command: 'ichor plan', isJournaled: false };
+  const plan: PlanApply = ({ prunes, nodes, confirm }) =>
+    withLifecycle(quiet, { ...session, configs: 'checked', prunes, confirmed: confirm }, (lifecycle) =>
+      lifecycle.plan(nodes === undefined ? {} : { nodes: new Set(nodes) }, deadline.signal),
+    );
+  try {
+    return await withPlannedCures(evidence, plan, host.signal);
+  } finally {
+    deadline.dispose();
+  }
 }
 
 async function withChainItems(

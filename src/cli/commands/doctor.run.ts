@@ -71,7 +71,8 @@ function diagnoseReportFile(context: IchorContext, file: string): ReturnType<typ
   refuseNewerFormat(report, file, 1);
   if (!isEvidence(report)) throw new IchorError('invalid-input', `${file} is not a doctor report`, { hint });
   try {
-    return diagnoseAndRender(context, report);
+    // The report's plans are those of an earlier file and cluster.
+    return diagnoseAndRender(context, { ...report, plannedCures: undefined });
   } catch (cause) {
     if (!(cause instanceof TypeError || cause instanceof RangeError)) throw cause;
     throw new IchorError('invalid-input', `${file} is a damaged report: a value is missing or has the wrong type`, {

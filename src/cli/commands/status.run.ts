@@ -19,6 +19,8 @@ import { openEnvironment } from '../world.ts';
 import type { StatusFlags } from './status.ts';
 import { toPublished } from '../../observe/inventory/published.ts';
 import { selectNodes } from '../../app/project/cluster-file.ts';
+import type { Cause } from '../../health/diagnose.ts';
+import type { Evidence } from '../../health/evidence.ts';
 import { isHealthy } from '../../health/health.ts';
 import { findFullVolumes } from '../../app/nodes/full-volumes.ts';
 
@@ -34,12 +36,17 @@ export async function runStatus(this: IchorContext, flags: StatusFlags): Promise
     command: 'ichor status',
     at: flags.at,
   });
+  const diagnoseWithPlans = async (evidence: Evidence): Promise<readonly Cause[]> => {
+    const { diagnose, planCures } = await import('../../app/diagnosis/doctor.ts');
+    return diagnose(await planCures(this, { cluster, environment, bundle, at: flags.at }, evidence));
+  };
   try {
     const poll = async (): Promise<number> =>
       show(this, flags, {
         cluster,
         lifecycle,
         nodes,
+        diagnoseWithPlans,
         boots: await readBootTimelines(environment.store, cluster.name, (text) => this.say(text)),
       });
     let exit = await poll();
@@ -67,16 +74,18 @@ interface StatusSources {
   readonly nodes: readonly NodeSpec[];
   /** The network boot history that the boot servers recorded. */
   readonly boots: Timelines;
+  readonly diagnoseWithPlans: (evidence: Evidence) => Promise<readonly Cause[]>;
 }
 
 async function show(
   context: IchorContext,
   flags: StatusFlags,
-  { cluster, lifecycle, nodes, boots }: StatusSources,
+  { cluster, lifecycle, nodes, boots, diagnoseWithPlans }: StatusSources,
 ): Promise<number> {
-  const { observation, plan, conditions, causes, evidence } = await lifecycle.status(context.signal, {
-    isPatient: !flags.watch,
-  });
+  const status = await lifecycle.status(context.signal, { isPatient: !flags.watch });
+  const { observation, plan, conditions, evidence } = status;
+  // Planning the fixes would hold up each refresh of --watch.
+  const causes = flags.watch || status.causes.length === 0 ? status.causes : await diagnoseWithPlans(evidence);
   const unreadyWorkloads = evidence.kubernetes?.unreadyWorkloads ?? [];
   if (flags.out !== undefined)
     await writeObservationFile(context, flags.out, {

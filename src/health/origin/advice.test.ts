@@ -15,11 +15,12 @@ import {
 } from '../../../test/support/doctor-evidence.ts';
 import { effectOf } from '../../talos/change-effects.ts';
 import { TABLE_TEXTS } from '../../talos/documents/table-texts.ts';
-import { diagnose } from '../diagnose.ts';
+import { diagnose, requestedCures } from '../diagnose.ts';
 import { remedyText } from '../remedy.ts';
 import { RULES } from '../rules/all.ts';
 import { placeOf } from './match.ts';
 import { pathOf } from './trace.ts';
+import { cureKey } from './undo.ts';
 
 test('every rule whose fix is an edit of the file says which settings or objects can be at fault', () => {
   const silent = RULES.filter(({ find, settings, objects }) => find && !settings && !objects).filter(({ remedy }) =>
@@ -130,7 +131,7 @@ test.each<[string, string, Change, RegExp]>([
     'a hand edit',
     'forwarding-off',
     all(off, differs([FORWARD])),
-    /`ichor apply --prune`, which removes it and nothing else\.$/,
+    /To remove it, run `ichor apply --prune`\. Before that run, `ichor plan --prune` shows/,
   ],
   [
     'a document added by hand',
@@ -142,13 +143,13 @@ test.each<[string, string, Change, RegExp]>([
     'a hand edit beside another one',
     'forwarding-off',
     all(off, differs([FORWARD], ['machine.env.A'], ['machine.env.B', { mayGo: true }])),
-    /`ichor apply --prune`.*also removes `machine.env.A` from w-1:/,
+    /`ichor apply --prune`.*what else it changes or removes/,
   ],
   [
     'a hand edit beside one on another node',
     'forwarding-off',
     all(off, differs([FORWARD]), differsOn('cp-1', ['machine.env.A'])),
-    /--prune --node w-1`.*nothing else/,
+    /--prune --node w-1`.*`ichor plan --prune --node w-1`/,
   ],
   [
     'a hand edit while another node is down',
@@ -160,19 +161,19 @@ test.each<[string, string, Change, RegExp]>([
     'deleted from the file',
     'forwarding-off',
     all(off, differs([FORWARD, { mayGo: true }])),
-    /`ichor apply`, which removes it/,
+    /To remove it, run `ichor apply`/,
   ],
   [
     "the file's key, overwritten by hand",
     'forwarding-off',
     all(off, inFile([FORWARD]), differs([FORWARD, { change: 'changed', to: '1' }])),
-    /`ichor apply`, which corrects it\.$/,
+    /To correct it, run `ichor apply`\..* that it needs\.$/,
   ],
   [
     'a default of Talos, overwritten by hand',
     'forwarding-off',
     all(off, differs([FORWARD, { change: 'changed', isDefault: true }])),
-    /`ichor apply`, which corrects it/,
+    /To correct it, run `ichor apply`/,
   ],
   ['in no config', 'forwarding-off', off, /^No config sets it/],
   [
@@ -216,13 +217,13 @@ test.each<[string, string, Change, RegExp]>([
     'one of two hand edits',
     'forwarding-off',
     all(off, refused, differs([FORWARD], ['machine.kubelet.extraArgs.pods'])),
-    /--prune`, which removes it\. That run also undoes `machine.kubelet.extraArgs.pods`, for another problem\.$/,
+    /--prune`\. That run is also meant to undo `machine.kubelet.extraArgs.pods`, for another problem\./,
   ],
   [
     'a hand edit that its rule does not list',
     'node-not-ready',
     all(notReady, differs(['machine.udev.rules'])),
-    /shows the kubelet log\. .*`ichor apply --prune --confirm reboot:w-1`/,
+    /shows the kubelet log\. .*`ichor apply --prune`/,
   ],
   [
     'an image that was set by hand',
@@ -285,13 +286,37 @@ test.each<[string, string, Change, RegExp]>([
   expect(diagnose(evidenceWith(examined, change)).find((cause) => cause.rule === rule)?.remedy).toMatch(remedy);
 });
 
-test('a consent is in the text of a fix, and beside the arguments of its command', () => {
-  const crash = problem('crash', 'flag provided but not defined: -size', 'etcd', 'cp-2');
+const etcdByHand = all(
+  problem('crash', 'flag provided but not defined: -size', 'etcd', 'cp-2'),
+  differsOn('cp-2', ['cluster.etcd.extraArgs.size']),
+);
 
-  expect(diagnose(evidenceWith(examined, crash, differsOn('cp-2', ['cluster.etcd.extraArgs.size'])))).toMatchObject([
+test('a fix without a plan is no cure, and has no consent', () => {
+  const [cause] = diagnose(evidenceWith(examined, etcdByHand, cluster({ closedWindows: ['cp-2'] })));
+
+  expect(cause?.commands?.filter(({ argv }) => argv.includes('--prune'))).toEqual([
+    { role: 'conditional', argv: ['ichor', 'apply', '--prune'] },
+    { role: 'inspect', argv: ['ichor', 'plan', '--prune'] },
+  ]);
+});
+
+test("a plan's consent is in the text of a fix, and beside the arguments of its command", () => {
+  const evidence = evidenceWith(examined, etcdByHand);
+  const planned = { flags: { prunes: true, confirm: ['reboot:cp-2'] }, also: [], later: [], needsDecision: false };
+  const plannedCures = Object.fromEntries(requestedCures(evidence).map((request) => [cureKey(request), planned]));
+
+  expect(diagnose({ ...evidence, plannedCures })).toMatchObject([
     {
       remedy: expect.stringContaining('`ichor apply --prune --confirm reboot:cp-2`'),
       commands: [{ role: 'cure', argv: ['ichor', 'apply', '--prune'], confirm: ['reboot:cp-2'] }],
     },
   ]);
+});
+
+test.each<[string, Change]>([
+  ['no fault', all()],
+  ['a harmless hand edit', differs(['machine.env.A'])],
+  ['a fault that needs an edit of the file', all(off, inFile([FORWARD]))],
+])('a cluster with %s needs no plan', (_, change) => {
+  expect(requestedCures(evidenceWith(examined, change))).toEqual([]);
 });

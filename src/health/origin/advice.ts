@@ -8,13 +8,14 @@ import { conditional, deleteCommand, inspect, type Remedy, type RemedyCommand } 
 import { isError, type Problem } from '../rule.ts';
 import { overlaps, settingName } from './match.ts';
 import { driftOn, isImage, pathOf, questionOf, trace, type Drift, type Trace, type Written } from './trace.ts';
-import { canUndo, listed, patchBack, undoOf, type Undo, type Work } from './undo.ts';
+import { canUndo, listed, patchBack, undoOf, type FindPlan, type Undo, type Work } from './undo.ts';
 
 type Parts = readonly (string | RemedyCommand)[];
 
 interface Traced extends Trace {
   readonly problem: Problem;
   readonly evidence: Evidence;
+  readonly findPlan: FindPlan;
   /** The work for the cluster's other errors. One run does it all, since a run that leaves a fault may wait for the cluster to be healthy. */
   readonly elsewhere: Work;
 }
@@ -22,6 +23,7 @@ interface Traced extends Trace {
 export function adviseByOrigin(
   problems: readonly Problem[],
   evidence: Evidence,
+  findPlan: FindPlan,
 ): (problem: Problem, remedy: Remedy) => Remedy {
   const traces = new Map(problems.map((problem) => [problem, trace(problem, evidence)]));
   return (problem, remedy) => {
@@ -31,7 +33,7 @@ export function adviseByOrigin(
       edited: others.flatMap(({ drifted, written, isQuoted }) => (drifted.length === 0 && isQuoted ? written : [])),
     };
     const own = traces.get(problem);
-    return own === undefined ? remedy : advise([remedy].flat(), { ...own, problem, evidence, elsewhere });
+    return own === undefined ? remedy : advise([remedy].flat(), { ...own, problem, evidence, findPlan, elsewhere });
   };
 }
 
@@ -43,9 +45,9 @@ function advise(remedy: Parts, traced: Traced): Parts {
   if (drifted.length > 0) return [...forDrift(traced), ...afterwards];
   const missing = objects.filter(({ editedBy }) => editedBy === undefined);
   if (missing.length > 0) {
-    const undo = undoOf(traced.elsewhere, traced.evidence);
+    const undo = undoOf(traced.elsewhere, traced.evidence, traced.findPlan);
     const names = listed(missing.map(({ object }) => object));
-    return [`The cluster lacks ${names}. Run `, undo.command, ` to restore that.${sideEffects(undo, traced)}`];
+    return [`The cluster lacks ${names}. Run `, undo.command, ' to restore that.', ...sideEffects(undo, traced)];
   }
   const general = [...(written.length > 0 ? forFile(remedy, traced) : forNoSetting(remedy, traced)), ...afterwards];
   if (objects.length > 0) return [...forEditedObjects(objects), ' To keep the edit instead: ', ...general];
@@ -80,11 +82,16 @@ function forDrift(traced: Traced): Parts {
       inspect('ichor plan'),
       ` shows both values, and what it takes.${rest}`,
     ];
-  const undo = undoOf({ ...elsewhere, drifted: [...drifted.filter(canUndo), ...elsewhere.drifted] }, evidence);
-  const effects = sideEffects(undo, traced);
-  const isAll = undo.alsoPruned === '' && effects === '';
-  const does = isExtra ? `removes it${isAll ? ' and nothing else' : ''}` : 'corrects it';
-  return [`${lead} Run `, undo.command, `, which ${does}.${effects}${rest}`];
+  const undo = undoOf(
+    { ...elsewhere, drifted: [...drifted.filter(canUndo), ...elsewhere.drifted] },
+    evidence,
+    traced.findPlan,
+  );
+  const verb = isExtra ? 'remove' : 'correct';
+  const run = undo.isProven
+    ? [`${lead} Run `, undo.command, `, which ${verb}s it.`]
+    : [`${lead} To ${verb} it, run `, undo.command, '.'];
+  return [...run, ...sideEffects(undo, traced), rest];
 }
 
 function forFile(remedy: Parts, traced: Traced): Parts {
@@ -121,10 +128,12 @@ function withFlags(remedy: Parts, traced: Traced): Parts {
         .map(({ name: node }) => ({ ...pathOf(pattern), node })),
     );
   const edited = [...(written.length > 0 ? written : added), ...elsewhere.edited];
-  const undo = undoOf({ drifted: elsewhere.drifted, edited }, evidence);
+  const undo = undoOf({ drifted: elsewhere.drifted, edited }, evidence, traced.findPlan);
   return [
-    ...remedy.map((part) => (isApply(part) ? { ...undo.command, role: part.role } : part)),
-    sideEffects(undo, traced),
+    ...remedy.map((part) =>
+      isApply(part) ? { ...undo.command, role: part.role === 'cure' ? undo.command.role : part.role } : part,
+    ),
+    ...sideEffects(undo, traced),
   ];
 }
 
@@ -171,19 +180,19 @@ function forUnknownOrigin(remedy: Parts, traced: Traced): Parts {
         (follows.length > 0 && one.change !== 'added' && one.wasFound !== true),
     );
   if (drifted.length === 0) return [];
-  const undo = undoOf({ ...elsewhere, drifted: [...drifted, ...elsewhere.drifted] }, evidence);
+  const undo = undoOf({ ...elsewhere, drifted: [...drifted, ...elsewhere.drifted] }, evidence, traced.findPlan);
   return [
     ` The config of ${nodesOf(drifted)} differs from the cluster file in ${namesOf(drifted)}. If the fault began with that, run `,
     { ...undo.command, role: 'conditional' },
-    `.${sideEffects(undo, traced)}`,
+    '.',
+    ...sideEffects(undo, traced),
   ];
 }
 
-function sideEffects({ alsoPruned }: Undo, { elsewhere: { drifted } }: Traced): string {
-  return [
-    drifted.length > 0 ? ` That run also undoes ${namesOf(drifted)}, for another problem.` : '',
-    alsoPruned ? ` \`--prune\` also removes ${alsoPruned}: add to the file what must stay.` : '',
-  ].join('');
+function sideEffects({ isProven, notes }: Undo, { elsewhere: { drifted } }: Traced): Parts {
+  if (drifted.length === 0) return notes;
+  const does = isProven ? 'also undoes' : 'is also meant to undo';
+  return [` That run ${does} ${namesOf(drifted)}, for another problem.`, ...notes];
 }
 
 function isApply(part: Parts[number]): part is RemedyCommand {

@@ -1,10 +1,11 @@
-/** Builds the `ichor apply` that changes some settings, with each flag that its run demands. `test/contract/doctor-origin.test.ts` runs them. */
-import { nodeNames } from '../../base/node-names.ts';
+/**
+ * Words the `ichor apply` that changes some settings. Its consents and side effects come only from its plan.
+ * `test/contract/doctor-origin.test.ts` runs these commands.
+ */
 import { isKubernetesImage, replacesCni } from '../../observe/machine-config/kubernetes-images.ts';
-import { effectOf, type ChangeEffect } from '../../talos/change-effects.ts';
-import type { Evidence } from '../evidence.ts';
-import { cure, type RemedyCommand } from '../remedy.ts';
-import { controlPlaneEvidence, isUp } from '../search.ts';
+import type { ApplyFlags, CureRequest, Evidence, PlannedCure } from '../evidence.ts';
+import { conditional, cure, inspect, type RemedyCommand } from '../remedy.ts';
+import { isUp } from '../search.ts';
 import { settingName, type Place } from './match.ts';
 import { driftOn, needsPrune, type Drift } from './trace.ts';
 import { SECRET } from '../../observe/machine-config/redact.ts';
@@ -18,8 +19,17 @@ export interface Work {
 
 export interface Undo {
   readonly command: RemedyCommand;
-  /** What `--prune` removes besides the work, such as "`machine.env.A` from w-1". Empty if nothing, and undefined without that flag. */
-  readonly alsoPruned: string | undefined;
+  /** The command's plan has a step for each setting. */
+  readonly isProven: boolean;
+  /** The sentences that follow the one with the command. */
+  readonly notes: readonly (string | RemedyCommand)[];
+}
+
+/** Returns undefined if the run was not planned. */
+export type FindPlan = (request: CureRequest) => PlannedCure | undefined;
+
+export function cureKey({ settings }: CureRequest): string {
+  return [...new Set(settings.map(({ node, name }) => `${node} ${name}`))].toSorted().join(', ');
 }
 
 /** False for a difference that a run refuses, or leaves to an install, an upgrade or the steps of a volume. */
@@ -35,9 +45,52 @@ export function canUndo(difference: Drift): boolean {
   return !['never', 'reset', 'installer', 'unknown'].includes(effect?.kind ?? '');
 }
 
-export function undoOf({ drifted, edited }: Work, evidence: Evidence): Undo {
+export function undoOf(work: Work, evidence: Evidence, findPlan: FindPlan): Undo {
+  const flags = firstFlags(work, evidence);
+  const settings = work.drifted.map((one) => ({ node: one.node, name: settingName(one) }));
+  if (settings.length === 0 && !flags.prunes) return { command: cure('ichor apply'), isProven: false, notes: [] };
+  // A file that the user has yet to edit has no plan.
+  const planned = work.edited.length === 0 ? findPlan({ settings, flags }) : undefined;
+  return planned === undefined ? unplannedUndo(flags) : plannedUndo(planned);
+}
+
+function unplannedUndo(flags: ApplyFlags): Undo {
+  return {
+    command: conditional('ichor apply', ...flagWords(flags)),
+    isProven: false,
+    notes: [
+      ' Before that run, ',
+      inspect('ichor plan', ...flagWords(flags)),
+      ` shows what else it ${flags.prunes ? 'changes or removes' : 'changes'}, and the consents that it needs.`,
+    ],
+  };
+}
+
+function plannedUndo({ flags, obstacle, also, later, needsDecision }: PlannedCure): Undo {
+  const { confirm } = flags;
+  const hasOthers = also.length + later.length > 0;
+  const notes = [
+    obstacle === undefined ? '' : ` ${obstacle}.`,
+    also.length > 0 ? ` That run would also ${also.join('; ')}.` : '',
+    later.length > 0 ? ` After the repair, it may also ${later.join('; ')}.` : '',
+    hasOthers && needsDecision ? ' To leave such a change out, first make the file say what runs now.' : '',
+  ].join('');
+  const command = (needsDecision ? conditional : cure)('ichor apply', ...flagWords(flags));
+  return {
+    command: { ...command, ...(confirm.length > 0 && { confirm }) },
+    isProven: obstacle === undefined,
+    notes: [notes || ' Its plan shows no other change.'],
+  };
+}
+
+function flagWords({ prunes, nodes }: ApplyFlags): readonly string[] {
+  return [...(prunes ? ['--prune'] : []), ...(nodes === undefined ? [] : ['--node', nodes.join(',')])];
+}
+
+/** The flags that the observation alone calls for. They include no consent. */
+function firstFlags({ drifted, edited }: Work, evidence: Evidence): ApplyFlags {
   const changed = [...new Set([...drifted, ...edited].map(({ node }) => node))];
-  const others = othersToPrune(drifted, evidence);
+  const others = nodesWithOtherEdits(drifted, evidence);
   // A run does not overwrite a config that somebody has staged. And the record of which settings came from the file is in Kubernetes.
   const prunes =
     drifted.some(needsPrune) ||
@@ -48,23 +101,9 @@ export function undoOf({ drifted, edited }: Work, evidence: Evidence): Undo {
     edited.length === 0 &&
     drifted.length > 0 &&
     evidence.nodes.some(
-      (node) =>
-        !changed.includes(node.name) && (!isUp(node) || (prunes && others.some((one) => one.node === node.name))),
+      (node) => !changed.includes(node.name) && (!isUp(node) || (prunes && others.includes(node.name))),
     );
-  const confirm = [
-    ...new Set([
-      ...drifted.flatMap((one) => consentsFor(one, one.effect, evidence)),
-      ...edited.flatMap((one) => consentsFor(one, effectOfEdit(one, evidence), evidence)),
-    ]),
-  ];
-  const flags = [...(prunes ? ['--prune'] : []), ...(isScoped ? ['--node', changed.join(',')] : [])];
-  const pruned = others.filter(({ node }) => !isScoped || changed.includes(node));
-  const from = nodeNames([...new Set(pruned.map(({ node }) => node))]);
-  const text = pruned.length === 0 ? '' : `${listed(pruned.map(({ what }) => what))} from ${from}`;
-  return {
-    command: { ...cure('ichor apply', ...flags), ...(confirm.length > 0 && { confirm }) },
-    alsoPruned: prunes ? text : undefined,
-  };
+  return { prunes, nodes: isScoped ? changed : undefined, confirm: [] };
 }
 
 /** A run changes a component's image only as an upgrade, which waits for a healthy cluster. So a wrong image is patched back. */
@@ -91,42 +130,11 @@ export function hasForeignStaging({ facts: { config } }: Evidence['nodes'][numbe
   return config?.unwantedStored !== undefined && config.isStagedByIchor !== true;
 }
 
-function othersToPrune(drifted: readonly Drift[], { nodes }: Evidence): readonly { node: string; what: string }[] {
+function nodesWithOtherEdits(drifted: readonly Drift[], { nodes }: Evidence): readonly string[] {
   const isWork = (one: Drift): boolean =>
     drifted.some((own) => own.node === one.node && settingName(own) === settingName(one));
-  return nodes.flatMap((node) => [
-    ...driftOn(node)
-      .filter((one) => needsPrune(one) && canUndo(one) && !isWork(one))
-      .map((one) => ({ node: node.name, what: `\`${settingName(one)}\`` })),
-    ...(hasForeignStaging(node) ? [{ node: node.name, what: 'a staged config' }] : []),
-  ]);
-}
-
-/** The user may change the setting or delete it, and deleting never asks for less. */
-function effectOfEdit({ node, document, path }: Work['edited'][number], { nodes }: Evidence): ChangeEffect | undefined {
-  const own = nodes.find(({ name }) => name === node);
-  return own && effectOf({ document, path, change: 'removed' }, own.facts.talos ?? own.wanted.talos);
-}
-
-function consentsFor(
-  { node, document, path }: Work['edited'][number],
-  effect: ChangeEffect | undefined,
-  evidence: Evidence,
-): readonly string[] {
-  const window = evidence.closedWindows?.includes(node) === true ? ['skip:window'] : [];
-  const [only, second] = controlPlaneEvidence(evidence);
-  switch (effect?.kind) {
-    case 'reboot':
-      return [`reboot:${node}`, ...window];
-    case 'network':
-      return [...(only?.name === node && second === undefined ? [`interrupt:${node}`] : []), ...window];
-    case 'restart':
-      return window;
-    case 'kubernetes':
-      return isKubernetesImage({ document, path, change: 'changed' }) ? window : ['sync:manifests'];
-    default:
-      return [];
-  }
+  const isOther = (one: Drift): boolean => needsPrune(one) && canUndo(one) && !isWork(one);
+  return nodes.filter((node) => hasForeignStaging(node) || driftOn(node).some(isOther)).map(({ name }) => name);
 }
 
 const MAX_NAMED = 4;

@@ -22,7 +22,7 @@ import {
 import { confirmText, consentToken } from '../core/consent/consent.ts';
 import { isOnlyControlPlane } from '../core/step/admissions.ts';
 import { configOf, type Draft, type NodeDifference, untilConfirmed, type PendingReason } from '../core/step/draft.ts';
-import { kindOf, sends } from '../core/step/step-kind.ts';
+import { settlesDifference } from '../core/step/step-kind.ts';
 import { resolveInstallDisk } from '../volumes/index.ts';
 import { waitingReason } from '../../observe/facts/waiting-reason.ts';
 import { groupBy } from '../../base/node-names.ts';
@@ -72,7 +72,7 @@ function configDifferences(
     (difference) =>
       !isLater(difference) &&
       !(config.isStored === true && isImageRelated(config, difference)) &&
-      !steps.some((step) => kindOf(step).settles?.(step, difference, config) ?? sends(step, difference)),
+      !steps.some((step) => settlesDifference(step, difference, config)),
   );
   const isOnItsDisk = node !== undefined && hasWantedDisk(configOf(draft, node.name), observed);
   const hasItsTaints = valueOf(observed.facts.nodeDrift)?.every(

@@ -12,6 +12,7 @@ import { verifyBackup } from './precautions/verify-backup.ts';
 
 export {
   SKIP_WINDOW,
+  SYNC_MANIFESTS,
   skippedGates,
   consentToken,
   consentTokens,
@@ -43,7 +44,7 @@ export { withoutNodeName, type Outcome } from './step/outcome.ts';
 export type { Rotation } from './step/rotation-tools.ts';
 export { refuseDuringTry } from './step/send-config.ts';
 export type { AskGates, GateCommands } from './step/step-context.ts';
-export { kindOf, outcomeOf, shownActions, sends, traitsOf } from './step/step-kind.ts';
+export { kindOf, outcomeOf, shownActions, sends, settlesDifference, traitsOf } from './step/step-kind.ts';
 export type { Impact, Step } from './step/step.ts';
 
 export const CORE_STEPS: readonly StepDefinition[] = [

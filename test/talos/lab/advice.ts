@@ -45,7 +45,7 @@ export const ADVICE = {
   'serving-certificate-pending': { choose: PRUNE },
   'control-plane-bad-argument': { choose: PRUNE },
   'etcd-bad-argument': { choose: PRUNE },
-  'etcd-full': { byHand: /Raise `quota-backend-bytes`/, choose: APPLY },
+  'etcd-full': { byHand: /Raise `quota-backend-bytes`/, choose: APPLY, confirm: 'reboot:cp-1' },
   'pod-security': { choose: /^kubectl label/ },
   'api-service-down': { choose: /^kubectl delete/ },
   'webhook-down': { choose: /^kubectl delete/ },

@@ -1,7 +1,7 @@
 import { listed, hasForeignStaging } from '../../origin/undo.ts';
 import { settingName } from '../../origin/match.ts';
 import { driftOn, needsPrune } from '../../origin/trace.ts';
-import { conditional, type Remedy } from '../../remedy.ts';
+import { conditional, inspect, type Remedy } from '../../remedy.ts';
 import type { Rule } from '../../rule.ts';
 import { onNodes } from '../../search.ts';
 
@@ -29,7 +29,14 @@ export const configStaged: Rule = {
           ? `it removes ${settingName(one)}`
           : `it sets ${settingName(one)}${one.to === undefined ? '' : ` to ${one.to}`}`,
       ),
-      ...(pruned.length > 0 && { remedy: [REMEDY, ` \`--prune\` also removes ${listed(pruned)}.`].flat() }),
+      ...(pruned.length > 0 && {
+        remedy: [
+          REMEDY,
+          ` The file also lacks ${listed(pruned)}: `,
+          inspect('ichor plan --prune --node NODE'),
+          ' shows what that run removes.',
+        ].flat(),
+      }),
     };
   }),
 };

@@ -199,6 +199,11 @@ export function sends(step: Step, { place }: ConfigDifference): boolean {
   return place !== undefined && traitsOf(step).sends?.includes(place) === true;
 }
 
+/** True if this difference of the step's node is gone once the step is done. */
+export function settlesDifference(step: Step, difference: ConfigDifference, config: ConfigObservation): boolean {
+  return kindOf(step).settles?.(step, difference, config) ?? sends(step, difference);
+}
+
 export interface StepAction<S extends Step = Step> {
   /** `accepted` counts the accepted calls. Without `admit`, the step acts whenever it is due. */
   admit?(step: S, observation: Observation, accepted?: number): Admission;
