@@ -6,6 +6,16 @@ export interface GitRevision {
   readonly isDirty: boolean;
 }
 
+/** What one commit has changed in some files. */
+export interface GitEdit {
+  /** In seconds since 1970. */
+  readonly committedAt: number;
+  /** The author's date and address, which a rebase and an amend keep. */
+  readonly authorship: string;
+  readonly addedLines: readonly string[];
+  readonly removedLines: readonly string[];
+}
+
 export type GitAnswer<T> =
   | { readonly kind: 'known'; readonly value: T }
   | { readonly kind: 'unknown'; readonly why: string };
@@ -50,6 +60,8 @@ export interface GitHistory {
   head(): GitAnswer<GitRevision>;
   /** The last commit that has changed one of the files, and whether one differs from it. */
   lastChange(files: readonly string[]): GitAnswer<GitRevision>;
+  /** The edits of the files in the history of HEAD that were committed after that time, newest first. Without a time, those of the last change. */
+  edits(files: readonly string[], after?: GitEdit['committedAt']): GitAnswer<readonly GitEdit[]>;
   ancestry(commit: string): GitAnswer<Ancestry>;
   clone(): GitAnswer<GitClone>;
   pushState(synced: SyncedPart): GitAnswer<PushState>;

@@ -21,10 +21,39 @@ const sysctls = (values: Record<string, string>) => ({
 });
 const swappiness = (value: string, more = {}) => sysctls({ 'vm.swappiness': value, ...more });
 
+let seconds = 1_700_000_000;
+const tick = () => (seconds += 60);
 const bob = new GitRepository(folder.path('bob'));
+bob.clock = tick;
 bob.commit({ 'cluster.yaml': CLUSTER, ...swappiness('5') });
 const anna = new GitRepository(folder.path('anna'), bob.folder);
+anna.clock = tick;
 const pull = () => anna.git('pull', '--quiet');
+
+function catchUp(): void {
+  anna.git('fetch', '--quiet');
+  anna.git('reset', '--quiet', '--hard', 'origin/main');
+}
+
+function squash(count: number): void {
+  bob.git('reset', '--soft', `HEAD~${count}`);
+  bob.commit();
+}
+
+/** Each gives the last commit, which has set this swappiness, another id. */
+const REWRITES: readonly (readonly [string, string, (value: string) => unknown])[] = [
+  ['a rebase', '41', () => bob.git('rebase', '--force-rebase', 'HEAD~1')],
+  ['an amend of the message', '42', () => bob.git('commit', '--amend', '--message=Tune')],
+  ['an amend of the value', '43', () => bob.commit(swappiness('99'), '--amend')],
+  [
+    'a squash with another edit of the line',
+    '44',
+    (value) => {
+      bob.commit(swappiness(value, { 'net.core.somaxconn': '512' }));
+      squash(2);
+    },
+  ],
+];
 
 describe('two clones of one cluster file', { timeout: 300_000 }, () => {
   let inside: OperatorWorld | undefined;
@@ -111,6 +140,50 @@ describe('two clones of one cluster file', { timeout: 300_000 }, () => {
     bob.commit(swappiness('50'));
 
     expect(await warnings(bob)).toEqual([]);
+  });
+
+  test.each(REWRITES)('after %s, only a clone that lacks the result is warned', async (_, value, rewrite) => {
+    await apply(bob);
+    catchUp();
+    anna.commit(swappiness('50', { 'fs.file-max': '900000' }));
+    bob.commit(swappiness(value));
+    await apply(bob);
+    rewrite(value);
+    expect(await warnings(anna)).toEqual([expect.stringContaining('would undo what bob')]);
+
+    bob.git('revert', '--no-edit', 'HEAD');
+    catchUp();
+
+    expect((await (await command(anna)).plan()).plan.steps).not.toEqual([]);
+    expect([await warnings(anna), await warnings(bob)]).toEqual([[], []]);
+  });
+
+  test('a squash of two applied commits includes the first, although the second has overwritten a part of it', async () => {
+    for (const value of ['45', '46']) {
+      bob.commit(swappiness(value, { 'net.core.somaxconn': '1024' }));
+      await apply(bob);
+    }
+    expect(await warnings(anna)).toEqual([expect.stringMatching(/swappiness.*somaxconn/)]);
+
+    squash(2);
+    bob.git('revert', '--no-edit', 'HEAD');
+    catchUp();
+
+    expect(await warnings(anna)).toEqual([]);
+  });
+
+  test('a later run on a setting ends the warning about a commit that was never pushed', async () => {
+    await apply(bob);
+    anna.commit(swappiness('47'));
+    await apply(anna);
+    expect(await warnings(bob)).toEqual([expect.stringContaining('would undo what anna')]);
+
+    bob.commit(swappiness('48'));
+    await apply(bob);
+    bob.commit(swappiness('50'));
+
+    expect(await warnings(bob)).toEqual([]);
+    catchUp();
   });
 
   test('an older Kubernetes version is recognised, although no step is planned for it', async () => {

@@ -6,6 +6,8 @@ import { dirname, join } from 'node:path';
 
 export class GitRepository {
   readonly folder: string;
+  /** Dates the commits, in seconds since 1970. Default: the real time. */
+  clock: (() => number) | undefined;
 
   /** `clone` has the options and the source of `git clone`. Without it, the repository is empty. */
   constructor(folder: string, ...clone: readonly string[]) {
@@ -16,7 +18,9 @@ export class GitRepository {
   }
 
   git(...args: readonly string[]): string {
-    const env = { PATH: process.env['PATH'], GIT_CONFIG_GLOBAL: devNull, GIT_CONFIG_NOSYSTEM: '1' };
+    const date = this.clock && `${this.clock()} +0000`;
+    const dates = { GIT_AUTHOR_DATE: date, GIT_COMMITTER_DATE: date };
+    const env = { PATH: process.env['PATH'], GIT_CONFIG_GLOBAL: devNull, GIT_CONFIG_NOSYSTEM: '1', ...dates };
     const author = ['-c', 'user.name=Test', '-c', 'user.email=test@example.org'];
     return execFileSync('git', [...author, ...args], { cwd: this.folder, env, encoding: 'utf8', stdio: 'pipe' }).trim();
   }

@@ -7,6 +7,7 @@ import type {
   Ancestry,
   GitAnswer,
   GitClone,
+  GitEdit,
   GitHistory,
   GitRevision,
   OpenGitHistory,
@@ -22,6 +23,8 @@ type GitHost = Pick<Host, 'cwd' | 'env' | 'checkedOut'>;
 const TIMEOUT_MS = 20_000;
 const MAX_OUTPUT_BYTES = 64 * 2 ** 20;
 const OPTIONS = ['--literal-pathspecs', '--no-optional-locks', '-c', 'core.fsmonitor=false'];
+/** The same patches under any user's config. A `textconv` would decrypt files. */
+const PATCHES = ['--unified=0', '--root', '-m', '--no-color', '--no-ext-diff', '--no-textconv', '--no-show-signature'];
 const VARIABLES = {
   // A partial clone would download a commit that it is asked about. Older releases of Git know only the second variable.
   GIT_NO_LAZY_FETCH: '1',
@@ -69,12 +72,19 @@ class LocalHistory implements GitHistory {
   lastChange(files: readonly string[]): GitAnswer<GitRevision> {
     return answer(() => {
       const head = this.#head();
-      const paths = files
-        .map((file) => realPathOf(resolve(this.#host.cwd, file)))
-        .filter((path) => isWithin(this.#root ?? this.#folder, path));
+      const paths = this.#pathsOf(files);
       const commit = paths.length > 0 && this.#git('rev-list', '--max-count=1', head, '--', ...paths);
       if (!commit) throw new Error('none of the files is committed');
       return { commit, isDirty: this.#isDirty(paths) };
+    });
+  }
+
+  edits(files: readonly string[], after?: number): GitAnswer<readonly GitEdit[]> {
+    return answer(() => {
+      const limit = after === undefined ? '--max-count=1' : `--max-age=${after + 1}`;
+      const range = [limit, this.#head(), '--', ...this.#pathsOf(files)];
+      const log = this.#git('log', '--format=%x00%ct %at %ae', ...PATCHES, ...range) ?? '';
+      return log.split('\0').slice(1).map(parseEdit);
     });
   }
 
@@ -127,6 +137,12 @@ class LocalHistory implements GitHistory {
     });
   }
 
+  #pathsOf(files: readonly string[]): readonly string[] {
+    return files
+      .map((file) => realPathOf(resolve(this.#host.cwd, file)))
+      .filter((path) => isWithin(this.#root ?? this.#folder, path));
+  }
+
   #remotes(): GitClone['remotes'] {
     const lines = this.#git('config', '--local', '--get-regexp', String.raw`^remote\..*\.url$`) ?? '';
     return Object.fromEntries(
@@ -171,6 +187,21 @@ class LocalHistory implements GitHistory {
     this.#outputs.set(key, status === 0 ? stdout.trim() : undefined);
     return this.#outputs.get(key);
   }
+}
+
+function parseEdit(text: string): GitEdit {
+  const [header = '', ...patch] = text.split('\n');
+  const [committedAt, ...author] = header.split(' ');
+  const lines = (sign: string): readonly string[] =>
+    patch
+      .filter((line) => line.startsWith(sign) && !line.startsWith(`${sign.repeat(3)} `))
+      .map((line) => line.slice(1));
+  return {
+    committedAt: Number(committedAt),
+    authorship: author.join(' '),
+    addedLines: lines('+'),
+    removedLines: lines('-'),
+  };
 }
 
 function answer<T>(ask: () => T): GitAnswer<T> {

@@ -14,9 +14,11 @@ import type { Finding } from '../../spec/finding.ts';
 import type { Plan } from '../core/plan/plan.ts';
 import type { Run, RunDeps } from '../core/runner/operation.ts';
 import type { PlanInput } from '../core/step/draft.ts';
+import { fingerprintOf, isRewriteOf, type Fingerprint } from './commit-fingerprint.ts';
 import { createdSubjects, fileChanges, type FileChange } from './file-changes.ts';
 
 const KEY = 'commits.json';
+const MARKS = z.array(z.string()).readonly();
 const ENTRY = z.object({
   /** The last commit that had changed the cluster file, or a file that it includes. */
   commit: z.string(),
@@ -29,10 +31,15 @@ const ENTRY = z.object({
   reversals: z.array(z.string()),
   /** Keyed digests of the nodes and add-ons that the run has created. */
   created: z.array(z.string()),
+  /** Keyed digests of the values that the run has set. Ichor 0.5 writes neither this field nor the next two. */
+  results: MARKS.optional(),
+  fingerprint: z.object({ committedAt: z.number(), authorship: z.string(), added: MARKS, removed: MARKS }).optional(),
+  /** The commits of earlier entries that the checkout had. A squash may leave no other trace of them. */
+  ancestors: z.array(z.string()).optional(),
 });
 type Entry = z.infer<typeof ENTRY>;
 
-/** Together they keep the record far below the size limit of a ConfigMap. */
+/** Together they keep the record below the size limit of a ConfigMap. */
 const MAX_ENTRIES = 20;
 const MAX_MARKS = 1_000;
 const MAX_TITLES = 3;
@@ -41,6 +48,15 @@ const TIMEOUT_MS = 10_000;
 interface Checkout extends GitRevision {
   readonly history: GitHistory;
   readonly clone: string;
+  readonly files: readonly string[];
+  readonly mark: (text: string) => string;
+}
+
+/** A change of the file that goes against a run whose commit the checkout lacks. */
+interface Conflict extends FileChange {
+  readonly entry: Entry;
+  /** False if that run has created the subject, so that its earlier values are unknown. */
+  readonly isReversal: boolean;
 }
 
 /** A plan that changes nothing reads neither the record nor Git. */
@@ -50,6 +66,27 @@ export async function findUndoneCommits(
   signal: AbortSignal,
   input: PlanInput,
 ): Promise<readonly Finding[]> {
+  const conflicts = await readConflicts({ parts: deps, input, steps, signal });
+  // One pull brings all commits, so one warning says it all.
+  const [newest] = conflicts;
+  if (newest === undefined) return [];
+  const { entry, isReversal } = newest;
+  const when = `${new Date(entry.at).toISOString().slice(0, 16).replace('T', ' ')} UTC`;
+  const others = conflicts.some((one) => one.entry !== entry) ? ', and earlier changes' : '';
+  return [
+    {
+      ...byRule('file-behind'),
+      message: `the file ${isReversal ? 'would' : 'may'} undo what ${entry.computer} applied on ${when} from ${sourceText(entry)}${others}, which this checkout lacks: ${titlesText(conflicts)}`,
+      hint: entry.isDirty
+        ? 'Run `git pull`, and plan again. If that brings nothing, those changes are not pushed yet.'
+        : 'Run `git pull`, and plan again. If that brings nothing, the commit is not pushed yet, or was dropped.',
+    },
+  ];
+}
+
+/** Those with the newest run first. If there are reversals, it returns only them. */
+async function readConflicts(round: Pick<Run, 'parts' | 'input' | 'steps' | 'signal'>): Promise<readonly Conflict[]> {
+  const { parts: deps, input, steps, signal } = round;
   const changes = fileChanges(input, steps);
   // Also settles the commit that a run will record, before a prompt leaves time to change it.
   const checkout = changes.length + createdSubjects(steps).length === 0 ? undefined : checkoutOf(deps);
@@ -57,28 +94,25 @@ export async function findUndoneCommits(
   if (checkout === undefined || server === undefined || changes.length === 0) return [];
   const entries = await readEntries(server, signal).catch(() => []);
   signal.throwIfAborted();
-  const mark = (...parts: readonly string[]): string => markFor(deps, parts);
-  const matches = entries.flatMap((entry) => {
-    const reversals = new Set(entry.reversals);
-    const undone = changes.filter(({ subject, setting, to }) => reversals.has(mark(subject, setting, to)));
-    const doubtful = changes.filter(({ subject }) => entry.created.includes(mark(subject)));
-    return undone.length + doubtful.length > 0 && isMissing(entry, checkout) ? { entry, undone, doubtful } : [];
+  const verdicts = new Map<Entry, boolean>();
+  const lacks = (entry: Entry): boolean => {
+    if (!verdicts.has(entry)) verdicts.set(entry, isMissing(entry, entries, checkout));
+    return verdicts.get(entry) === true;
+  };
+  const conflicts = changes.flatMap((change): readonly Conflict[] => {
+    const reversal = markFor(deps, [change.subject, change.setting, change.to]);
+    const [subject, running] = [markFor(deps, [change.subject]), valueMark(deps, change, 'from')];
+    const opposed = entries.filter((one) => one.reversals.includes(reversal) || one.created.includes(subject));
+    const missing = opposed.filter(lacks);
+    // A setting belongs to the last run that has set it. A checkout that has that run's commit may change it freely.
+    const entry = entries.findLast((one) => opposed.includes(one) || one.results?.includes(running) === true);
+    if (missing.length === 0 || entry === undefined || !lacks(entry)) return [];
+    return [{ ...change, entry, isReversal: missing.some((one) => one.reversals.includes(reversal)) }];
   });
-  // One pull brings all commits, so one warning says it all.
-  const newest = matches.findLast(({ undone }) => undone.length > 0) ?? matches.at(-1);
-  if (newest === undefined) return [];
-  const { entry, undone, doubtful } = newest;
-  const files = entry.isDirty ? 'uncommitted changes' : `commit ${shortCommit(entry.commit)}`;
-  const when = `${new Date(entry.at).toISOString().slice(0, 16).replace('T', ' ')} UTC`;
-  return [
-    {
-      ...byRule('file-behind'),
-      message: `the file ${undone.length > 0 ? 'would' : 'may'} undo what ${entry.computer} applied on ${when} from ${files}, which this checkout lacks: ${titlesText(undone.length > 0 ? undone : doubtful)}`,
-      hint: entry.isDirty
-        ? 'Run `git pull`, and plan again. If that brings nothing, those changes are not pushed yet.'
-        : 'Run `git pull`, and plan again. If that commit was rewritten or dropped on purpose, go on.',
-    },
-  ];
+  const reversals = conflicts.filter(({ isReversal }) => isReversal);
+  return (reversals.length > 0 ? reversals : conflicts).toSorted(
+    (left, right) => entries.indexOf(right.entry) - entries.indexOf(left.entry),
+  );
 }
 
 /**
@@ -86,9 +120,9 @@ export async function findUndoneCommits(
  * Returns false if the cluster could not store them.
  */
 export async function recordCommit({ parts: deps, input, steps, signal }: Run): Promise<boolean> {
-  const reversals = fileChanges(input, steps).map(({ subject, setting, from }) =>
-    markFor(deps, [subject, setting, from]),
-  );
+  const changes = fileChanges(input, steps);
+  const reversals = changes.map(({ subject, setting, from }) => markFor(deps, [subject, setting, from]));
+  const results = changes.map((change) => valueMark(deps, change, 'to'));
   const created = createdSubjects(steps).map((subject) => markFor(deps, [subject]));
   const checkout = reversals.length + created.length === 0 ? undefined : checkoutOf(deps);
   if (checkout === undefined) return true;
@@ -108,11 +142,14 @@ export async function recordCommit({ parts: deps, input, steps, signal }: Run): 
       at: deps.clock.now(),
       reversals: merged(reversals, same?.reversals),
       created: merged(created, same?.created),
+      results: merged(results, same?.results),
+      fingerprint: ownFingerprint(checkout),
+      ancestors: entries.filter((one) => hasCommit(one, entries, checkout) === true).map((one) => one.commit),
     };
-    // The user has gone on without such a commit. If it was rewritten, every later change of its nodes would get a warning.
+    // The user has gone on without such a commit. If it was dropped, every later change of its nodes would get a warning.
     const earlier = entries
       .filter((one) => one !== same)
-      .map((one) => (one.created.length > 0 && isMissing(one, checkout) ? { ...one, created: [] } : one));
+      .map((one) => (one.created.length > 0 && isMissing(one, entries, checkout) ? { ...one, created: [] } : one));
     const data = { [KEY]: JSON.stringify([...earlier, entry].slice(-MAX_ENTRIES)) };
     await putRecord(server, RECORDS.commits, { data }, { signal, timeoutMs: TIMEOUT_MS });
     return true;
@@ -122,20 +159,43 @@ export async function recordCommit({ parts: deps, input, steps, signal }: Run): 
 }
 
 /** Uncommitted changes of another clone count as missing until this one has a later commit of the files. */
-function isMissing(entry: Entry, { history, commit, clone }: Checkout): boolean {
-  if (entry.commit === commit) return entry.isDirty && entry.clone !== clone;
-  const answer = history.ancestry(entry.commit);
-  return answer.kind === 'known' && answer.value !== 'included';
+function isMissing(entry: Entry, entries: readonly Entry[], checkout: Checkout): boolean {
+  if (entry.commit === checkout.commit) return entry.isDirty && entry.clone !== checkout.clone;
+  return hasCommit(entry, entries, checkout) === false;
+}
+
+/** Whether the history has the entry's commit, under any id. Undefined if Git cannot tell. */
+function hasCommit(entry: Entry, entries: readonly Entry[], checkout: Checkout): boolean | undefined {
+  const descendants = entries.filter(({ ancestors = [] }) => ancestors.includes(entry.commit));
+  if ([entry, ...descendants].some((one) => isInHistory(one, checkout))) return true;
+  return checkout.history.ancestry(entry.commit).kind === 'known' ? false : undefined;
+}
+
+function isInHistory({ commit, fingerprint }: Entry, { history, files, mark }: Checkout): boolean {
+  const ancestry = history.ancestry(commit);
+  if (ancestry.kind === 'unknown') return false;
+  if (ancestry.value === 'included') return true;
+  if (fingerprint === undefined) return false;
+  const later = history.edits(files, fingerprint.committedAt);
+  return later.kind === 'known' && later.value.some((edit) => isRewriteOf(fingerprint, edit, mark));
+}
+
+function ownFingerprint({ history, files, mark }: Checkout): Fingerprint | undefined {
+  const last = history.edits(files);
+  const edit = last.kind === 'known' ? last.value[0] : undefined;
+  return edit && fingerprintOf(edit, mark);
 }
 
 /** Only the cluster's own files count: a checkout may lack any commit that changes something else. */
 function checkoutOf({ cluster, gitHistory, tools }: RunDeps): Checkout | undefined {
   const history = gitHistory?.(dirname(cluster.file));
-  const files = [cluster.file, ...(cluster.filesRead?.() ?? []), ...Object.keys(cluster.addonFiles ?? {})];
+  const read = [cluster.file, ...(cluster.filesRead?.() ?? []), ...Object.keys(cluster.addonFiles ?? {})];
   // Ichor itself rewrites the saved Secrets.
-  const answer = history?.lastChange(files.filter((file) => file !== cluster.keep?.file));
+  const files = read.filter((file) => file !== cluster.keep?.file);
+  const answer = history?.lastChange(files);
   if (history === undefined || answer?.kind !== 'known') return undefined;
-  return { ...answer.value, history, clone: markOf(tools.digest, history.id) };
+  const mark = (text: string): string => markOf(tools.digest, text);
+  return { ...answer.value, history, files, mark, clone: mark(history.id) };
 }
 
 /** Oldest first. A damaged record counts as empty. Rejects if a newer Ichor wrote it, so that it is not overwritten. */
@@ -150,6 +210,16 @@ async function readEntries(server: ObjectServer, signal: AbortSignal): Promise<r
 
 function markFor({ tools }: RunDeps, parts: readonly string[]): string {
   return markOf(tools.digest, JSON.stringify(parts));
+}
+
+/** The same for a value whether it was added or changed, and whether it is to be changed or removed. */
+function valueMark(deps: RunDeps, change: FileChange, side: 'from' | 'to'): string {
+  const { subject, setting, value = 'present' } = change;
+  return markFor(deps, [subject, setting, change[side] === 'present' ? value : change[side]]);
+}
+
+function sourceText({ isDirty, commit }: Entry): string {
+  return isDirty ? 'uncommitted changes' : `commit ${shortCommit(commit)}`;
 }
 
 function titlesText(changes: readonly FileChange[]): string {

@@ -13,6 +13,8 @@ export interface FileChange {
   readonly setting: string;
   readonly from: string;
   readonly to: string;
+  /** What is added or removed, where `from` or `to` says only `present`. */
+  readonly value?: string;
   /** Names the setting for the user. */
   readonly title: string;
 }
@@ -65,7 +67,8 @@ function settingChange(difference: ConfigDifference): NodeChange {
     removed: { from: 'present', to: 'absent' },
     changed: { from: `=${from}`, to: `=${to}` },
   };
-  return { setting: place, ...sides[change], title: `${document === 'v1alpha1' ? '' : document} ${path}`.trim() };
+  const title = `${document === 'v1alpha1' ? '' : document} ${path}`.trim();
+  return { setting: place, ...sides[change], ...(path !== '' && { value: `=${from ?? to}` }), title };
 }
 
 function versionChanges(node: NodeSpec, facts: NodeFacts, images: PlanInput['images']): readonly NodeChange[] {
