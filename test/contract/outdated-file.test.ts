@@ -4,9 +4,12 @@ import { join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
 import { gitHistories } from '../../src/app/project/git-history.ts';
 import { shortCommit } from '../../src/base/git-history.ts';
+import { stderrColours } from '../../src/cli/output.ts';
+import { renderEnding } from '../../src/cli/terminal/run-ending.ts';
 import { getRecord, putRecord, RECORDS, removeRecord } from '../../src/kubernetes/records.ts';
+import { undoWarning } from '../../src/lifecycle/core/index.ts';
 import { operations } from '../../src/lifecycle/subjects.ts';
-import { CommandFolder } from '../support/cli-in-process.ts';
+import { CommandFolder, silentContext } from '../support/cli-in-process.ts';
 import { FILE, line } from '../support/edited-cluster.ts';
 import { operatorWorld, type OperatorWorld } from '../support/example-world.ts';
 import { GitRepository } from '../support/git-repository.ts';
@@ -183,6 +186,30 @@ describe('two clones of one cluster file', { timeout: 300_000 }, () => {
     bob.commit(swappiness('50'));
 
     expect(await warnings(bob)).toEqual([]);
+    catchUp();
+  });
+
+  test('a stale run names what it undoes in its question and its last line, whose advice brings it back', async () => {
+    const colours = stderrColours(silentContext(anna.folder).context);
+    const lastLine = async () => {
+      const result = await (await command(anna)).apply();
+      expect(result.exit).toBe(0);
+      return renderEnding(result, { colours }).split('\n').at(-1);
+    };
+    await apply(bob);
+    const commit = shortCommit(bob.commit(swappiness('49')));
+    await apply(bob);
+    anna.commit({ 'cluster.yaml': `# Our cluster\n${CLUSTER}` });
+
+    expect(undoWarning((await (await command(anna)).plan()).plan)).toContain('vm.swappiness');
+    expect(await lastLine()).toMatch(
+      new RegExp(`^This run undid what bob applied from commit ${commit}: .*vm.swappiness.*git pull.*ichor apply`),
+    );
+
+    anna.git('pull', '--quiet', '--rebase');
+    expect(await warnings(anna)).toEqual([]);
+    expect(await lastLine()).not.toContain('This run');
+    expect((await (await command(bob)).plan()).plan.steps).toEqual([]);
     catchUp();
   });
 

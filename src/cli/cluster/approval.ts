@@ -4,11 +4,11 @@ import { createInterface } from 'node:readline/promises';
 import { IchorError } from '../../base/errors.ts';
 import type { IchorContext } from '../context.ts';
 
-/** Asks whether to run the plan. Without a terminal, throws an error whose hint is `instead`. */
-export async function askToRun(context: IchorContext, instead: string): Promise<boolean> {
+/** Asks whether to run the plan, after the `warning` if there is one. Without a terminal, throws an error whose hint is `instead`. */
+export async function askToRun(context: IchorContext, instead: string, warning?: string): Promise<boolean> {
   if (!canAsk(context))
     throw new IchorError('refused', 'there is no terminal to ask whether to run this plan', { hint: instead });
-  return askYesOrNo(context, 'Run this plan?');
+  return askYesOrNo(context, warning === undefined ? 'Run this plan?' : `${warning} Run this plan?`);
 }
 
 export function canAsk(context: IchorContext): boolean {

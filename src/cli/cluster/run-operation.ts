@@ -9,6 +9,7 @@ import {
   isFirstInstall,
   isStopped,
   lossSentences,
+  undoWarning,
   type Consent,
   type NodeDrill,
   type Operation,
@@ -143,7 +144,11 @@ function createPrompts(
   };
   // A plan passed with `--plan` counts as approved.
   const isApproved = flags.yes || options.request?.expected !== undefined;
-  const approve = async (): Promise<boolean> => isAnswered || withViewPaused(() => askToRun(context, withoutTerminal));
+  const approve = async (plan: Plan): Promise<boolean> => {
+    // The question for a consent has not named what the plan would undo.
+    const warning = undoWarning(plan);
+    return (isAnswered && warning === undefined) || withViewPaused(() => askToRun(context, withoutTerminal, warning));
+  };
   const approval = isApproved ? { onPlan } : { onPlan, approve };
   if (!isAsking) return approval;
   return {

@@ -1,7 +1,7 @@
 /** Formats a run's result: the cluster's state, saved files and the next command. */
 import { isPassedOrSkipped } from '../../app/views/conditions.ts';
 import { counted } from '../../base/plural.ts';
-import { outcomeOf, type RunResult } from '../../lifecycle/core/index.ts';
+import { outcomeOf, undoneText, type RunResult } from '../../lifecycle/core/index.ts';
 import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
 import type { Colours } from '../output.ts';
 import { renderConditions } from './conditions.ts';
@@ -26,6 +26,7 @@ export function renderEnding(result: RunResult, view: EndingView): string {
   const state = nodes === undefined || !isEnded ? undefined : clusterStateText(nodes);
   // A step that refuses gives the whole reason. The health of the unfinished cluster would be a false lead.
   const isRefusedByStep = exit === 4 && result.outcomes.some(({ kind }) => kind === 'failed');
+  const undone = undoneText(result.undone);
   return [
     ...(isRefusedByStep ? [] : renderConditions(others, colours, isEnded ? result.causes : [])),
     `${word}: ${message}`,
@@ -35,6 +36,7 @@ export function renderEnding(result: RunResult, view: EndingView): string {
     ...saved.map(({ what, path }) => `Saved ${what}: ${path}`),
     ...(isEnded ? (result.applications ?? []).map(applicationLine) : []),
     ...suggestNextCommands(result).map((next) => `Next: ${next}${next.startsWith('ichor ') ? (view.flags ?? '') : ''}`),
+    ...(undone === undefined ? [] : [undone]),
   ].join('\n');
 }
 

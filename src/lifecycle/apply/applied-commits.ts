@@ -8,11 +8,13 @@ import { shortCommit, type GitHistory, type GitRevision } from '../../base/git-h
 import { texts } from '../../kubernetes/objects.ts';
 import type { ObjectServer } from '../../kubernetes/port.ts';
 import { getRecord, putRecord, RECORDS } from '../../kubernetes/records.ts';
+import { valueOf } from '../../observe/facts/observation.ts';
 import { markOf } from '../../observe/machine-config/applied-settings.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { Plan } from '../core/plan/plan.ts';
 import type { Run, RunDeps } from '../core/runner/operation.ts';
+import { titlesText } from '../core/runner/undone-changes.ts';
 import type { PlanInput } from '../core/step/draft.ts';
 import { fingerprintOf, isRewriteOf, type Fingerprint } from './commit-fingerprint.ts';
 import { createdSubjects, fileChanges, type FileChange } from './file-changes.ts';
@@ -42,7 +44,6 @@ type Entry = z.infer<typeof ENTRY>;
 /** Together they keep the record below the size limit of a ConfigMap. */
 const MAX_ENTRIES = 20;
 const MAX_MARKS = 1_000;
-const MAX_TITLES = 3;
 const TIMEOUT_MS = 10_000;
 
 interface Checkout extends GitRevision {
@@ -77,11 +78,41 @@ export async function findUndoneCommits(
     {
       ...byRule('file-behind'),
       message: `the file ${isReversal ? 'would' : 'may'} undo what ${entry.computer} applied on ${when} from ${sourceText(entry)}${others}, which this checkout lacks: ${titlesText(conflicts)}`,
+      subject: titlesText(conflicts),
       hint: entry.isDirty
         ? 'Run `git pull`, and plan again. If that brings nothing, those changes are not pushed yet.'
         : 'Run `git pull`, and plan again. If that brings nothing, the commit is not pushed yet, or was dropped.',
     },
   ];
+}
+
+/** Notes what the round is about to undo. Call it before the first step, so that a run that fails reports it too. */
+export async function noteUndoing(run: Run): Promise<void> {
+  if (!run.plan.findings.some(({ rule }) => rule === 'file-behind')) return;
+  const { undone = [] } = run.progress;
+  const added = (await readConflicts(run))
+    .filter((change) => !hasSetting(undone, change))
+    .map(({ subject, setting, title, entry, isReversal }) => {
+      const origin = `${entry.computer} applied from ${sourceText(entry)}`;
+      return { subject, setting, title, origin, isReversal, isObserved: false };
+    });
+  run.progress.undone = [...undone, ...added];
+}
+
+/** Drops the noted changes that the last observation still shows, such as those on other nodes than `--node`, or those that wait for a consent. */
+export function confirmUndone({ input, steps, progress }: Run): void {
+  if (progress.undone === undefined) return;
+  const pending = fileChanges(input, steps);
+  const unread = input.observation.nodes.filter(({ facts }) => valueOf(facts.config) === undefined);
+  progress.undone = progress.undone
+    .filter((change) => !hasSetting(pending, change))
+    .map((change) => ({ ...change, isObserved: !unread.some(({ node }) => change.subject === `node/${node}`) }));
+}
+
+type Setting = Pick<FileChange, 'subject' | 'setting'>;
+
+function hasSetting(changes: readonly Setting[], { subject, setting }: Setting): boolean {
+  return changes.some((one) => one.subject === subject && one.setting === setting);
 }
 
 /** Those with the newest run first. If there are reversals, it returns only them. */
@@ -92,7 +123,7 @@ async function readConflicts(round: Pick<Run, 'parts' | 'input' | 'steps' | 'sig
   const checkout = changes.length + createdSubjects(steps).length === 0 ? undefined : checkoutOf(deps);
   const server = deps.tools.kubernetes?.()?.objects;
   if (checkout === undefined || server === undefined || changes.length === 0) return [];
-  const entries = await readEntries(server, signal).catch(() => []);
+  const entries = await readEntries(server, signal).catch((): readonly Entry[] => []);
   signal.throwIfAborted();
   const verdicts = new Map<Entry, boolean>();
   const lacks = (entry: Entry): boolean => {
@@ -103,11 +134,11 @@ async function readConflicts(round: Pick<Run, 'parts' | 'input' | 'steps' | 'sig
     const reversal = markFor(deps, [change.subject, change.setting, change.to]);
     const [subject, running] = [markFor(deps, [change.subject]), valueMark(deps, change, 'from')];
     const opposed = entries.filter((one) => one.reversals.includes(reversal) || one.created.includes(subject));
-    const missing = opposed.filter(lacks);
     // A setting belongs to the last run that has set it. A checkout that has that run's commit may change it freely.
     const entry = entries.findLast((one) => opposed.includes(one) || one.results?.includes(running) === true);
-    if (missing.length === 0 || entry === undefined || !lacks(entry)) return [];
-    return [{ ...change, entry, isReversal: missing.some((one) => one.reversals.includes(reversal)) }];
+    if (entry === undefined || !lacks(entry)) return [];
+    const isReversal = entry.reversals.includes(reversal) || entry.results?.includes(running) === true;
+    return [{ ...change, entry, isReversal }];
   });
   const reversals = conflicts.filter(({ isReversal }) => isReversal);
   return (reversals.length > 0 ? reversals : conflicts).toSorted(
@@ -220,10 +251,4 @@ function valueMark(deps: RunDeps, change: FileChange, side: 'from' | 'to'): stri
 
 function sourceText({ isDirty, commit }: Entry): string {
   return isDirty ? 'uncommitted changes' : `commit ${shortCommit(commit)}`;
-}
-
-function titlesText(changes: readonly FileChange[]): string {
-  const titles = [...new Set(changes.map(({ title }) => title))];
-  const more = titles.length - MAX_TITLES;
-  return `${titles.slice(0, MAX_TITLES).join(', ')}${more > 0 ? ` and ${more} more` : ''}`;
 }

@@ -21,7 +21,7 @@ import { criticalPathMs } from '../core/step/estimates.ts';
 import { traitsOf } from '../core/step/step-kind.ts';
 import { keepDrained, recordInstallers } from '../talos-upgrade/index.ts';
 import { rebuildMarkOn, clearEndingNote, writeEndingNote, removeMarks, type RebuildScope } from '../teardown/index.ts';
-import { findUndoneCommits, recordCommit } from './applied-commits.ts';
+import { confirmUndone, findUndoneCommits, noteUndoing, recordCommit } from './applied-commits.ts';
 import { awaitEffects } from './await-effects.ts';
 import { withRebootForGrowth } from './growing-volumes.ts';
 import { endBeforeTransport, powersClusterOff, refusePartialMove } from './move-house.ts';
@@ -124,6 +124,7 @@ async function perform(run: Run, begun: ReadonlySet<string> = new Set()): Promis
   // Record which settings come from the file before sending any, in case the run is killed.
   await deps.recordApplied?.('begun', input.observation, signal, steps);
   await recordInstallers(run);
+  await noteUndoing(run);
   const isCommitRecorded = await recordCommit(run);
   await noteNewCluster(run);
   // Like `ichor shutdown`, a move to another place does not wait for a window.
@@ -152,6 +153,7 @@ async function recordAppliedAfterFailure(deps: RunDeps, signal: AbortSignal): Pr
 }
 
 async function finishRun(run: Run, { nodes, rebuilds }: ConvergeWork, wasHealthy = true): Promise<Ending> {
+  confirmUndone(run);
   const {
     parts: deps,
     plan,

@@ -3,4 +3,4 @@ export { converge, convergeUnattended } from './converge-operation.ts';
 export { INSTALL_ONLY } from './differences.ts';
 export { planCluster } from './planner.ts';
 export { validateOnNodes } from './node-validation.ts';
-export { findUndoneCommits } from './applied-commits.ts';
+export { findUndoneCommits, noteUndoing } from './applied-commits.ts';

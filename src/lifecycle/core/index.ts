@@ -38,6 +38,7 @@ export { withPrecautions } from './precautions/precautions.ts';
 export { saveBestDatabase } from './precautions/save-database.ts';
 export type { Operation, Reading, RunRequest, RunResult } from './runner/operation.ts';
 export { withConsents, withoutRefusedWork } from './runner/reading.ts';
+export { undoneText, undoWarning } from './runner/undone-changes.ts';
 export type { NodeDifference } from './step/draft.ts';
 export { awaitedNodes } from './step/estimates.ts';
 export { withoutNodeName, type Outcome } from './step/outcome.ts';

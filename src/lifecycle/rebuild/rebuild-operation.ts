@@ -6,7 +6,7 @@ import { IchorError } from '../../base/errors.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { Cluster } from '../../spec/model.ts';
-import { converge, findUndoneCommits, validateOnNodes } from '../apply/index.ts';
+import { converge, findUndoneCommits, noteUndoing, validateOnNodes } from '../apply/index.ts';
 import { applyConfig } from '../bring-up/index.ts';
 import { runSteps, type StepOutcome } from '../core/engine/engine.ts';
 import { planOf } from '../core/plan/finish-plan.ts';
@@ -240,6 +240,7 @@ async function perform(
     );
   }
   await validateOnNodes(run);
+  await noteUndoing(run);
   await assertNotesWritable(run.parts.notes);
   // The installers and ISOs must exist before the first wipe.
   await request.prepare?.(planAfterWipes(input, steps, node).steps, signal);

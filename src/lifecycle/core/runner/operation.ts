@@ -22,6 +22,7 @@ import type { PlanInput } from '../step/draft.ts';
 import type { Step } from '../step/step.ts';
 import type { SavedFile, StepTools, VipDrill } from '../step/step-context.ts';
 import type { Assessment, AssessTimeouts, Planned } from '../engine/assess.ts';
+import type { UndoneChange } from './undone-changes.ts';
 
 /** `Facts` is the data that the operation reads in addition to the observation. */
 export interface Operation<Facts = unknown> {
@@ -207,6 +208,8 @@ export interface Progress {
   vipDrill?: VipDrill;
   /** Files that the run wrote, even if it failed later. */
   saved?: readonly SavedFile[];
+  /** Changes from commits that the checkout lacks, which the run has undone or may have. */
+  undone?: readonly UndoneChange[];
 }
 
 export interface Ending {

@@ -14,6 +14,7 @@ import type { Step } from '../step/step.ts';
 import type { Ending, Operation, Progress, Run, RunDeps, RunRequest, RunResult } from './operation.ts';
 import { approvedRound, type Session } from './approved-round.ts';
 import { openProbeMemory } from '../precautions/probe-note.ts';
+import { undoneText } from './undone-changes.ts';
 
 /** Several rounds may be needed, since some facts can be read only after an earlier round has reached the machine. */
 const MAX_ROUNDS = 5;
@@ -62,7 +63,8 @@ export async function runOperation(
     signal.aborted ? { exit: 130, message: 'stopped', hint } : endingForError(reason),
   );
   const { error: _, next: __, ...summary } = ending;
-  deps.emit({ kind: 'run-finished', ...summary });
+  const hints = [ending.hint, undoneText(progress.undone)].filter(Boolean);
+  deps.emit({ kind: 'run-finished', ...summary, ...(hints.length > 0 && { hint: hints.join('\n') }) });
   return { ...ending, ...progress };
 }
 
