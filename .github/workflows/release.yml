@@ -1,4 +1,4 @@
-# A tag such as v0.5.0 runs the tests, pushes the container image, and makes a draft release with the executables and the npm package.
+# A tag such as v0.5.0 runs the tests, and makes a draft release with the executables and the npm package. Publishing the draft starts publish.yml.
 name: Release
 
 on:
@@ -17,10 +17,10 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 20
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
         with:
           persist-credentials: false
-      - uses: actions/setup-node@v5
+      - uses: actions/setup-node@a0853c24544627f65ddf259abe73b1d18a591444 # v5.0.0
         with:
           node-version: 24
       - name: Check that the tag is the package's version
@@ -30,7 +30,7 @@ jobs:
         run: |
           npm install --global ./ichor-*.tgz
           ichor rehearse examples/demo/cluster.yaml
-      - uses: actions/upload-artifact@v7
+      - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         with:
           name: package
           path: ichor-*.tgz
@@ -45,35 +45,22 @@ jobs:
     with:
       runner: ${{ matrix.runner }}
 
+  # Only tries the image, so that no draft is made if it does not build.
   image:
-    needs: [package, executable]
+    needs: test
     strategy:
       matrix:
-        include:
-          - { runner: ubuntu-24.04, arch: amd64 }
-          - { runner: ubuntu-24.04-arm, arch: arm64 }
+        runner: [ubuntu-24.04, ubuntu-24.04-arm]
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 30
-    permissions:
-      contents: read
-      packages: write
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
         with:
           persist-credentials: false
       - name: Build and try the image
         run: |
-          docker build --file Containerfile --tag ichor --label "org.opencontainers.image.source=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY" .
+          docker build --file Containerfile --tag ichor .
           docker run --rm ichor rehearse /opt/ichor/lib/node_modules/ichor/examples/demo/cluster.yaml
-      - name: Push it to the repository's packages
-        env:
-          ARCH: ${{ matrix.arch }}
-          GH_TOKEN: ${{ github.token }}
-        run: |
-          image="ghcr.io/${GITHUB_REPOSITORY,,}:${GITHUB_REF_NAME#v}-$ARCH"
-          docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$GH_TOKEN"
-          docker tag ichor "$image"
-          docker push "$image"
 
   release:
     needs: [package, executable, image]
@@ -81,12 +68,13 @@ jobs:
     timeout-minutes: 10
     permissions:
       contents: write
-      packages: write
+      id-token: write
+      attestations: write
     env:
       GH_TOKEN: ${{ github.token }}
       GH_REPO: ${{ github.repository }}
     steps:
-      - uses: actions/download-artifact@v8
+      - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
         with:
           path: built
       # mise picks a file by the system and architecture in its name, and prefers archives. So only the executables may have such a name.
@@ -94,11 +82,12 @@ jobs:
         run: |
           mv built/*/ichor-* built/ubuntu-24.04/LICENSES.txt .
           sha256sum ichor-* >SHA256SUMS
-      - name: Give both images one tag, and create the draft
+      - uses: actions/attest-build-provenance@a2bbfa25375fe432b6a289bc6b6cd05ecd0c4c32 # v4.1.0
+        with:
+          subject-path: ichor-*
+      - name: Create the draft
         run: |
           image="ghcr.io/${GITHUB_REPOSITORY,,}:${GITHUB_REF_NAME#v}"
-          docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$GH_TOKEN"
-          docker buildx imagetools create --tag "$image" "$image-amd64" "$image-arm64"
           gh release create "$GITHUB_REF_NAME" --draft --verify-tag --notes "Container image: $image" --generate-notes ichor-* SHA256SUMS LICENSES.txt
 
   # Node.js does not support single executables on Intel Macs, and their runners may be retired. The draft exists before this job fails or waits in vain.
@@ -114,10 +103,15 @@ jobs:
     timeout-minutes: 10
     permissions:
       contents: write
+      id-token: write
+      attestations: write
     steps:
-      - uses: actions/download-artifact@v8
+      - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
         with:
           path: built
+      - uses: actions/attest-build-provenance@a2bbfa25375fe432b6a289bc6b6cd05ecd0c4c32 # v4.1.0
+        with:
+          subject-path: built/*/ichor-darwin-amd64
       - name: Add the executable and its checksum to the draft
         env:
           GH_TOKEN: ${{ github.token }}

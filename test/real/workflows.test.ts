@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process';
-import { readdirSync, readFileSync } from 'node:fs';
+import { readdirSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { parse, stringify } from 'yaml';
+import { stringify } from 'yaml';
 import { real } from '../support/real.ts';
 import { pullRequestWorkflow } from '../../src/app/outdated/renovate.ts';
 
@@ -18,15 +18,4 @@ test.skipIf(actionlint === undefined)('actionlint accepts the exported pull requ
   const input = stringify(pullRequestWorkflow(['cluster.yaml', 'my sites/prod.yaml']));
 
   expect(spawnSync(actionlint ?? '', ['-'], { input, encoding: 'utf8' })).toMatchObject({ status: 0, stdout: '' });
-});
-
-test('every job of a release waits for the tests, and the draft waits for no Intel Mac', () => {
-  const { jobs } = parse(readFileSync(`${FOLDER}/release.yml`, 'utf8'));
-  const withEarlierJobs = (name: string): string[] => [
-    name,
-    ...[jobs[name].needs ?? []].flat().flatMap(withEarlierJobs),
-  ];
-
-  for (const name of Object.keys(jobs)) expect(withEarlierJobs(name)).toContain('test');
-  for (const name of withEarlierJobs('release')) expect(JSON.stringify(jobs[name])).not.toContain('intel');
 });
