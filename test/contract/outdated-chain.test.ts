@@ -169,6 +169,22 @@ describe('a clone that falls behind its cluster', { timeout: 300_000 }, () => {
     expect(await verdict()).toEqual([expect.stringMatching(/^the checkout \.\/ lacks commit .* no item of its chain/)]);
   });
 
+  test('a comparison that fails stops the rebuild, although nothing is seen to differ', async () => {
+    const files = await readCheckout(laptop.folder);
+    const readFile = () => Promise.reject(new Error('the disk does not answer'));
+    const options = { addonSources: { readRepository: async () => files, readFile } };
+
+    const [message] = await verdict(laptop, options);
+    // The unreadable file stops the run by itself, unless that is accepted.
+    const keys = `${KEYS}accept: [{ rule: bootstrap-fails, reason: a test }]`;
+    const { plan } = await dryRun(await inClone(laptop, { inside, ...options }, keys));
+
+    expect(message).toMatch(/from what runs: not all of it could be compared \(the disk does not answer\)$/);
+    expect(plan.consents).toContainEqual(
+      expect.objectContaining({ need: 'required', loss: expect.stringContaining('from an outdated checkout') }),
+    );
+  });
+
   test('other values or another Secret stop the rebuild', async () => {
     const secret = { apiVersion: 'v1', plural: 'secrets', namespace: 'flux-system', name: 'settings' };
     await synced(server.commit(helmRelease('cert-manager', 'cert-manager', { replicas: 2 })));
