@@ -18,6 +18,7 @@ import { extraObjects, isMissing, addonConfigReaders } from './observe.ts';
 import { immutableChanges, immutableText, lostEdits, refuseEdits, refuseForeignObjects } from './obstacles.ts';
 import { type Recipe, installsRelease } from './recipe.ts';
 import { buildChartRequest, isOtherVersion, releaseChanges, wantedVersion } from './release-changes.ts';
+import { changesRoot } from './root-sync.ts';
 import { secretManifest, secretToApply } from './secrets.ts';
 import type { AddonSources } from './sources.ts';
 import { isBuiltIn } from '../kubernetes/built-in.ts';
@@ -72,6 +73,7 @@ export async function install(run: Installation): Promise<AddonOutcome> {
     title: version === undefined ? recipe.product : `${recipe.product} ${version}`,
     digest: (isForeign || run.onlyRepairs ? addon.inventory?.digest : undefined) ?? run.recipeDigest,
     objects: [...manifests, ...secrets],
+    isSyncDue: await changesRoot([...manifests, ...secrets], run, { addon, server, signal }),
     baseline: baselineOf(addonConfigReaders(addon), addon.inventory?.baseline ?? {}, run.digest),
     takes: (live) =>
       adopts ||

@@ -168,7 +168,7 @@ export class AddonInstaller {
 
   /**
    * Runs after a change. Drops the saved config digests (`baseline`) of workloads that need no restart, and makes the GitOps tool try
-   * new credentials.
+   * a new source or new credentials.
    */
   async #finish(recipe: Recipe, before: LiveAddon, call: AddonCall): Promise<void> {
     const {
@@ -188,10 +188,15 @@ export class AddonInstaller {
     const known = [...before.plain.flatMap(({ live }) => live ?? []), ...(before.inventory?.foreign ?? [])];
     const secretsOf = ({ plain }: LiveAddon): string =>
       JSON.stringify(plain.flatMap(({ live }) => (live?.kind === 'Secret' ? [live['data']] : [])));
-    if (recipe.name !== 'gitops' || secretsOf(before) === secretsOf(after) || !known.some(isSyncObject)) return;
+    // A root that has never synced has no sync recorded as due.
+    const hasNewSecrets = secretsOf(before) !== secretsOf(after) && known.some(isSyncObject);
+    if (recipe.name !== 'gitops' || !(hasNewSecrets || after.inventory.isSyncDue === true)) return;
     const syncs = await findReleaseObjects(new KindResolver(server), recipe.objects, recipe.source.namespace, signal);
     if (!(await syncNow(server, syncs, this.#clock, signal)))
-      call.report(`warning: ${recipe.title} has not tried the new credentials yet`, 'notice');
+      call.report(
+        `warning: ${recipe.title} has not tried the new ${hasNewSecrets ? 'credentials' : 'source'} yet`,
+        'notice',
+      );
   }
 
   async #read(name: string, recipe: Recipe | undefined, { session, signal }: AddonCall): Promise<LiveAddon> {

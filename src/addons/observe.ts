@@ -33,6 +33,7 @@ import type { AddonSources } from './sources.ts';
 import { recipeText } from './recipes.ts';
 import { FROM_GIT } from '../kubernetes/addons/inventory.ts';
 import { dependsOnRepository } from '../kubernetes/addons/first-sync.ts';
+import { observeRoot } from './root-sync.ts';
 
 export interface ObserveDeps {
   readonly server: ObjectServer;
@@ -53,9 +54,10 @@ export async function observeAddon(
     (one, other) => installRank(one.reference) - installRank(other.reference),
   );
   // The sync objects of a release may need the credentials that the GitOps add-on brings later. That add-on waits for them.
-  const live = objects
-    .flatMap((object) => object.live ?? [])
-    .filter((object) => recipe?.item === undefined || !dependsOnRepository(object));
+  const isGitOps = addon.name === 'gitops';
+  const all = objects.flatMap((object) => object.live ?? []);
+  const live = isGitOps || recipe?.item !== undefined ? all.filter((object) => !dependsOnRepository(object)) : all;
+  const root = isGitOps ? await observeRoot(all.filter(dependsOnRepository), recipe, { ...tools, addon }) : undefined;
   const extras = await compareExtras(addon, recipe, tools);
   const edits = [...objects.flatMap((object) => findEdits(addon, object, recipe)), ...extras.edits];
   // A restart would roll out a manual edit that is not in the cluster file.
@@ -65,6 +67,7 @@ export async function observeAddon(
   const details = {
     changes: recipe === undefined || otherOwner !== undefined ? [] : releaseChanges(recipe, addon),
     ...extras,
+    unsynced: root?.unsynced ?? [],
     edits: edits.map(({ reference, fields }) => editText(reference, fields)),
     editedObjects: edits.map(({ reference }) => objectText(reference)),
     foreignSecrets: extras.foreignSecrets.map(({ object, owner }) => `${object} belongs to ${owner}`),
@@ -86,7 +89,8 @@ export async function observeAddon(
     proved: inventory.proved ?? [],
     size: otherOwner === undefined ? objects.length : handedOver.length,
     missing: objects.filter(isMissing).map(({ reference }) => objectText(reference)),
-    unready: unreadyLines(live),
+    unready: [...unreadyLines(live), ...(root?.awaited ?? [])],
+    ...(inventory.isSyncDue === true && { isSyncDue: true }),
     handedOver,
     ...Object.fromEntries(Object.entries(details).filter(([, list]) => list.length > 0)),
   };

@@ -47,7 +47,7 @@ export const RECORDS = {
     on: 'ConfigMap, one for each add-on',
     version: 2,
     holds:
-      'the objects and Helm release of the add-on, its title and digest, restarts that are due, and the nodes on which it was tested',
+      'the objects and Helm release of the add-on, its title and digest, restarts and a sync that are due, and the nodes on which it was tested',
     removed: 'with the add-on',
   },
   manifests: {
@@ -225,6 +225,7 @@ export const RECORD_FIELDS = {
   releases: 'ichor.dev/releases',
   foreign: 'ichor.dev/foreign',
   baseline: 'ichor.dev/baseline',
+  syncDue: 'ichor.dev/sync-due',
 } as const;
 
 /** The type of a shared store's Secrets, which have their own namespace. */

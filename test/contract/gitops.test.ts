@@ -83,11 +83,13 @@ test('Flux is installed with the key for what SOPS has encrypted, and a second r
 }, 600_000);
 
 test('a first sync that fails is reported with the reason of its source, by the run and by the health check', async () => {
-  const result = await (await withTool('flux: { repo: https://git.invalid/ops }')).apply();
+  const world = await withTool('flux: { repo: https://git.invalid/ops }');
+  const result = await world.apply();
   const reason = 'GitRepository flux-system/flux-system: failed to checkout and determine revision: lookup git.invalid';
 
   expect(result).toMatchObject({ exit: 5, message: expect.stringContaining(reason) });
   expect(result.conditions.find(({ name }) => name === 'gitops')?.message).toContain(reason);
+  expect((await world.plan()).plan.steps.map(({ id }) => id)).toEqual(['install-addon/gitops']);
 }, 600_000);
 
 test('with `cni: none` it waits for the network that somebody else brings, and says so', async () => {

@@ -21,7 +21,7 @@ import { ADDON_ANNOTATION, FIELD_MANAGER, ownerOf, ownerText, type Owner } from 
 import { stateOf } from './state.ts';
 import { claimObject } from './claim.ts';
 
-export interface Addon extends Pick<Inventory, 'releases' | 'baseline'> {
+export interface Addon extends Pick<Inventory, 'releases' | 'baseline' | 'isSyncDue'> {
   /** The add-on's id, such as `cni` or `gitops`. */
   readonly name: string;
   /** The product and version for display, such as `cilium 1.18.12`. */
@@ -87,12 +87,13 @@ export async function applyAddon(server: ObjectServer, addon: Addon, options: Ap
   const former = others(before?.objects);
   const { title, digest, releases = [], baseline = {}, retains = () => false } = addon;
   const replaced = (before?.releases ?? []).filter((old) => !releases.some(({ name }) => name === old.name));
+  const common = { title, baseline, isSyncDue: addon.isSyncDue === true || before?.isSyncDue === true };
   const begun = {
     objects: [...wanted, ...former],
     releases: [...releases, ...replaced],
     foreign: before?.foreign ?? [],
   };
-  await writeInventory(server, addon.name, { title, baseline, ...begun }, { signal });
+  await writeInventory(server, addon.name, { ...common, ...begun }, { signal });
   const leftAlone = await applyStages(run);
   if (typeof leftAlone === 'string') return { kind: 'waiting', waitingFor: leftAlone };
   const kept = await prune(
@@ -104,7 +105,7 @@ export async function applyAddon(server: ObjectServer, addon: Addon, options: Ap
   const foreign = [...leftAlone.map(({ object }) => object), ...others(before?.foreign).filter(retains)];
   const foreignKeys = new Set(foreign.map(objectKey));
   const objects = [...wanted.filter((object) => !foreignKeys.has(objectKey(object))), ...former.filter(retains)];
-  await writeInventory(server, addon.name, { title, digest, objects, releases, foreign, baseline }, { signal });
+  await writeInventory(server, addon.name, { ...common, digest, objects, releases, foreign }, { signal });
   return { kind: 'applied', leftAlone, kept };
 }
 

@@ -3,7 +3,7 @@ import { map, objects, text } from '../objects.ts';
 import type { LiveObject, Manifest, ObjectServer } from '../port.ts';
 import { objectText, referenceOf } from './manifests.ts';
 import { ownerOf } from './owner.ts';
-import { isSuspended, stateOf, unreadyLines } from './state.ts';
+import { argoError, isSuspended, stateOf, unreadyLines } from './state.ts';
 import { syncedRevisionsOf, type SyncedRevision } from './synced-revisions.ts';
 
 /** Each kind comes before those that depend on it. */
@@ -60,6 +60,19 @@ export function startsSync(object: Manifest): boolean {
 
 function appliesRepository({ kind }: Manifest): boolean {
   return kind === 'Kustomization' || kind === 'Application';
+}
+
+/**
+ * True for an Application that has fetched its source and applied all of it. Its health does not count, and neither do objects that have
+ * left Git: without pruning, no sync removes them.
+ */
+export function hasNothingToApply(object: LiveObject): boolean {
+  if (object.kind !== 'Application' || argoError(object) !== undefined) return false;
+  const status = map(object, 'status');
+  const sync = text(map(status, 'sync'), 'status');
+  const differing = objects(status['resources']).filter((one) => one['status'] === 'OutOfSync');
+  const hasOnlyLeftovers = differing.length > 0 && differing.every((one) => one['requiresPruning'] === true);
+  return sync === 'Synced' || (sync === 'OutOfSync' && hasOnlyLeftovers);
 }
 
 /** These fields outlast a later failure of the sync. */

@@ -21,6 +21,8 @@ export interface Inventory {
   readonly title: string;
   /** The nodes on which the add-on has passed its test since the last apply. */
   readonly proved?: readonly string[];
+  /** The source or login of the GitOps root has changed, and no run has seen a sync since. Saved before the change. */
+  readonly isSyncDue?: boolean;
 }
 
 const DIGEST = RECORD_FIELDS.digest;
@@ -39,7 +41,7 @@ export async function readInventory(
 export async function writeInventory(
   server: ObjectServer,
   addon: string,
-  { objects, digest, title, proved, releases = [], foreign = [], baseline = {} }: Inventory,
+  { objects, digest, title, proved, releases = [], foreign = [], baseline = {}, isSyncDue }: Inventory,
   options?: KubernetesCallOptions,
 ): Promise<void> {
   const annotations = {
@@ -55,6 +57,7 @@ export async function writeInventory(
       Object.entries(baseline).map((entry) => entry.join('=')),
     ),
     ...(proved === undefined ? {} : { [PROVED]: proved.join(' ') }),
+    ...(isSyncDue === true && { [RECORD_FIELDS.syncDue]: 'true' }),
   };
   const labels = { 'app.kubernetes.io/managed-by': 'ichor' };
   const data = Object.fromEntries(objects.map((object) => [objectKey(object), formatInventoryLine(object)]));
@@ -99,6 +102,7 @@ function inventoryOf({ metadata, data }: LiveObject): Inventory {
     baseline: Object.fromEntries(linesOf(RECORD_FIELDS.baseline).map((line) => line.split('='))),
     ...(digest === undefined ? {} : { digest }),
     ...(proved === undefined ? {} : { proved: proved.split(' ').filter(Boolean) }),
+    ...(RECORD_FIELDS.syncDue in annotations && { isSyncDue: true }),
   };
 }
 

@@ -34,8 +34,12 @@ export interface AddonObservation extends RunningAddon {
   /** The number of objects. */
   readonly size: number;
   readonly missing: readonly string[];
-  /** Objects that are not ready yet, each with the reason. Dependencies come first. */
+  /** Objects that are not ready yet, each with the reason. Dependencies come first. A GitOps root counts only while its sync is awaited. */
   readonly unready: readonly string[];
+  /** The GitOps root and its source, each with the reason, if they are not in sync and healthy. */
+  readonly unsynced?: readonly string[];
+  /** The root's source or login has changed, and no run has seen a sync since. */
+  readonly isSyncDue?: true;
   /** Objects that others have taken over since, each with its owner. */
   readonly handedOver: readonly string[];
   /** Pending changes to credentials and sync objects. */

@@ -14,6 +14,7 @@ export { planAddons } from './plan-addons.ts';
 export { checkCheckout, type CheckoutVerdict } from './outdated-checkout.ts';
 export { readChain, readChainFindings, withChainFindings, type ChainReading } from './read-chain.ts';
 export { removalsFirst } from './removals-first.ts';
+export { recordRootSync, withUnsyncedRoot } from './root-sync.ts';
 export { installAddon, readCniImages } from './steps/install-addon.ts';
 export { planAddonRemovals, undecidedFeatures } from './steps/remove-addon.ts';
 

@@ -5,7 +5,13 @@ import { unmetText, type Condition } from '../../health/condition.ts';
 import type { Cause } from '../../health/diagnose.ts';
 import { hasSecondNode } from '../../observe/facts/kubernetes-nodes.ts';
 import type { Cluster } from '../../spec/model.ts';
-import { awaitApplications, findFirstSyncProblems, withChainFindings } from '../add-ons/index.ts';
+import {
+  awaitApplications,
+  findFirstSyncProblems,
+  recordRootSync,
+  withChainFindings,
+  withUnsyncedRoot,
+} from '../add-ons/index.ts';
 import { findUnusedBackup } from '../bring-up/index.ts';
 import { notInEffectText } from '../config/index.ts';
 import type { AssessTimeouts } from '../core/engine/assess.ts';
@@ -68,7 +74,7 @@ export function converge({ nodes, rebuilds }: ConvergeWork = {}): Operation {
       // Comes first, so that the health checks do not see a sync that has only begun.
       const applications = await awaitApplications(run);
       const ending = {
-        ...(await finishRun(run, { nodes, rebuilds })),
+        ...withUnsyncedRoot(run, await finishRun(run, { nodes, rebuilds })),
         ...(applications.length > 0 && { applications }),
       };
       if ([0, ERROR_CODES['changes-pending'].exit].includes(ending.exit)) await endRebuild(run, { nodes, rebuilds });
@@ -136,6 +142,7 @@ async function perform(run: Run, begun: ReadonlySet<string> = new Set()): Promis
   if (signal.aborted) return outcomes;
   // Kubernetes, which stores the record, may have come up during this round.
   if (!isCommitRecorded) await recordCommit(run);
+  await recordRootSync(run, outcomes);
   if (refusal !== undefined) throw refusal;
   if (outcomes.some(({ kind }) => kind === 'failed')) {
     const hasUnsent = outcomes.some(({ kind, step }) => kind !== 'done' && (traitsOf(step).sends ?? []).length > 0);
@@ -163,6 +170,7 @@ async function finishRun(run: Run, { nodes, rebuilds }: ConvergeWork, wasHealthy
   } = run;
   await deps.recordApplied?.('done', observation, signal);
   await recordInstallers(run);
+  await recordRootSync(run);
   // An interrupted rename leaves a duplicate NotReady Node, which remains while the step waits for its window.
   const holdsSecondNode = plan.held !== undefined && hasSecondNode(observation);
   const [barring] = barringFindings(plan);

@@ -4,6 +4,7 @@ import type { AddonInstaller } from '../../addons/installer.ts';
 import { isOwnObject, readLiveAddon, type LiveAddon } from '../../addons/live-addon.ts';
 import { foreignAddon, observeAddon, runningAddon } from '../../addons/observe.ts';
 import { recipesOf, recipeText } from '../../addons/recipes.ts';
+import { withChainRoots } from '../../addons/root-sync.ts';
 import { messageOf } from '../../base/errors.ts';
 import { rethrowIfNewerFormat } from '../../base/format-version.ts';
 import { readFirstSync } from '../../kubernetes/addons/first-sync.ts';
@@ -100,15 +101,15 @@ export async function readPlatform(
       const call = { ...deps, session, signal, previews: isForPlan && !isLeftToGit };
       const { own, foreign } = await compare(addon, recipe, await complete(recipe), call);
       if (isLeftToGit) return { own: own && withoutDifferences(own), foreign };
-      if (own === undefined || recipe?.onlySyncs !== true) return { own, foreign };
-      return { own: { ...own, unready: [...new Set([...own.unready, ...(sync?.unready ?? [])])] }, foreign };
+      if (own === undefined || sync === undefined || recipe?.onlySyncs !== true) return { own, foreign };
+      return { own: withChainRoots(own, addon, sync), foreign };
     }),
   );
   const foreignAddons = found.flatMap(({ foreign }) => foreign ?? []);
   const products = runningProducts(workloads, (workload) => ownerAmong(live, workload));
   // Without a chain no step depends on the sync, so a failed read leaves the add-ons readable.
-  const isSyncDue = sync === undefined && isForPlan && products.gitOpsTools.length > 0;
-  const { revisions = [] } = (isSyncDue ? await readFirstSync(server, signal).catch(() => undefined) : sync) ?? {};
+  const readsSync = sync === undefined && isForPlan && products.gitOpsTools.length > 0;
+  const { revisions = [] } = (readsSync ? await readFirstSync(server, signal).catch(() => undefined) : sync) ?? {};
   signal.throwIfAborted();
   return {
     addons: found.flatMap(({ own }) => own ?? []),

@@ -14,6 +14,10 @@ const SYNC_MS = 30_000;
 const COMMIT = 'simulated/commit';
 /** A simulator-only annotation on a HelmRelease: its upgrade fails with this error, and is rolled back. */
 const FAILURE = 'simulated/failure';
+/** A simulator-only annotation on a GitRepository or an Application that has synced: the server refuses its login from now on. */
+const REVOKED = 'simulated/revoked';
+/** A simulator-only annotation on an Application that has synced: the name of a ConfigMap that has left Git. */
+const LEFT_GIT = 'simulated/left-git';
 const NO_DNS = 'no DNS server answers';
 
 export function withSyncStatus(object: KubernetesObject, snapshot: ClusterSnapshot): KubernetesObject {
@@ -32,13 +36,32 @@ export function withSyncStatus(object: KubernetesObject, snapshot: ClusterSnapsh
       ...object,
       metadata: { ...object.metadata, annotations },
       status: isSynced
-        ? { sync: { status: 'Synced', revision: commitOf(object) }, health: { status: 'Healthy' } }
+        ? statusAfterFirstSync(object)
         : { sync: { status: 'OutOfSync' }, health: { status: 'Missing' } },
     };
   if (kind !== 'GitRepository' && kind !== 'Kustomization' && (kind !== 'HelmRelease' || 'status' in object))
     return object;
   if (isNeverSeen(object)) return { ...object, status: { observedGeneration: -1 } };
   return { ...object, status: { lastHandledReconcileAt, ...fluxStatus(object, snapshot, isSynced) } };
+}
+
+/** As Argo CD 3.1 reports it. The history outlasts a later failure. */
+function statusAfterFirstSync(application: KubernetesObject): object {
+  const revision = commitOf(application);
+  const history = [{ revision, deployedAt: textAt(application, 'metadata', 'creationTimestamp') }];
+  const lasting = { history, health: { status: 'Healthy' } };
+  if (textAt(application, 'metadata', 'annotations', REVOKED) !== undefined) {
+    const conditions = [{ type: 'ComparisonError', message: 'failed to list refs: authentication required' }];
+    return { ...lasting, sync: { status: 'Unknown' }, conditions };
+  }
+  const name = textAt(application, 'metadata', 'annotations', LEFT_GIT);
+  if (name === undefined) return { ...lasting, sync: { status: 'Synced', revision } };
+  return {
+    ...lasting,
+    sync: { status: 'OutOfSync', revision },
+    operationState: { phase: 'Succeeded' },
+    resources: [{ kind: 'ConfigMap', name, status: 'OutOfSync', requiresPruning: true }],
+  };
 }
 
 function fluxStatus(object: KubernetesObject, snapshot: ClusterSnapshot, isSynced: boolean): object {
@@ -62,6 +85,12 @@ function fluxStatus(object: KubernetesObject, snapshot: ClusterSnapshot, isSynce
       condition('Remediated', 'True', rollback, 'RollbackSucceeded'),
     ];
     return { observedGeneration, failures: 3, upgradeFailures: 3, conditions };
+  }
+  // The source keeps its artifact, so its Kustomization stays ready.
+  if (isSynced && textAt(object, 'metadata', 'annotations', REVOKED) !== undefined) {
+    const refusal = 'failed to checkout and determine revision: unable to list remote: authentication required';
+    const conditions = [condition('Ready', 'False', refusal, 'GitOperationFailed')];
+    return { observedGeneration, artifact: { revision: revisionOf(object) }, conditions };
   }
   const dependency = unreadyDependency(object, snapshot);
   const failure = dependency ?? (kind === 'GitRepository' ? fetchFailure : sourceFailure)(object, snapshot);

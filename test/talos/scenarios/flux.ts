@@ -44,6 +44,11 @@ export const fluxCredentials: Scenario = {
     await expectSaid(lab, watch, /alert-firing.*GitOps.*authentication required/);
     expect.soft(await get(lab, 'metrics')).toMatch(/^ichor_check_passing.*check="gitops".* 0$/m);
 
+    const unlabelled = lab.file;
+    lab.edit((file) => (file['labels'] = { 'example.org/login': 'revoked' }));
+    expect((await lab.ichor('apply --yes')).text).toMatch(/lab is up;.*GitRepository flux-system\/flux-system/);
+    lab.write(unlabelled);
+
     lab.writeFile('git.token', token);
     await lab.ichor('plan', 2);
     await apply(lab);

@@ -137,7 +137,7 @@ function actionText({ addon, title, isUpdate, from, to, connects }: InstallStep[
   return `${isUpdate === true ? 'update' : 'install'} ${title}${from === undefined ? '' : ` ${from} → ${to}`}`;
 }
 
-function judge(step: InstallStep, observation: Observation): Judgement {
+function judge(step: InstallStep, observation: Observation, beforeCall?: Observation): Judgement {
   const { kubernetes, platform } = observation;
   const title = step.args.title;
   if (kubernetes.kind === 'unread') return pending(`the Kubernetes API (${kubernetes.why})`);
@@ -165,8 +165,11 @@ function judge(step: InstallStep, observation: Observation): Judgement {
   if (!isApplied(step.args, state)) return due(dueText(step.args, state));
   // Do not wait for readiness: pods that fail on their old config need the restart step first.
   if (installed?.stale !== undefined) return done(`${installed.title} is applied, and its pods have yet to restart`);
+  // The step that installs the GitOps tool also waits for the health of what the first sync has brought.
+  const hasInstalled = beforeCall !== undefined && step.args.isUpdate !== true;
   const unready =
     unreadyObject(step.args, observation) ??
+    (hasInstalled ? installed?.unsynced?.[0] : undefined) ??
     (agent?.isReady === false ? `${agent.object} (${agent.why ?? 'not ready'})` : undefined);
   if (unready !== undefined) return pending(unready, [podsHint(unready), step.args.wayBack].filter(Boolean).join(' '));
   if (step.args.isHeldBack === true) return done(`${title} is installed, and its machine config is still held back`);
@@ -181,14 +184,15 @@ function judge(step: InstallStep, observation: Observation): Judgement {
   if (length === 0) return pending('a node to register');
   const owner = foreign === undefined ? '' : `, and belongs to ${foreign.owner}`;
   if (!isCniStep(step) && foreign !== undefined) return done(`${title} is installed${owner}`);
-  if (step.args.addon !== 'gitops' && !isCniStep(step)) return done(`${installed?.title ?? title} runs`);
-  if (!isCniStep(step) && step.args.isUpdate === true)
-    return done(`${installed?.title ?? title} runs, and its sync is healthy`);
-  if (!isCniStep(step))
-    return done(
-      [`${installed?.title ?? title} runs, and its first sync is healthy`, step.args.next].filter(Boolean).join('. '),
-    );
+  if (!isCniStep(step)) return done(runsText(step.args, state));
   return done(`${installed?.title ?? title} is ready on ${length === 1 ? 'the node' : `all ${length} nodes`}${owner}`);
+}
+
+function runsText({ addon, title, isUpdate, next }: InstallStep['args'], { installed }: AddonState): string {
+  const runs = `${installed?.title ?? title} runs`;
+  if (addon !== 'gitops') return runs;
+  const sync = installed?.unsynced === undefined ? `, and its ${isUpdate ? '' : 'first '}sync is healthy` : '';
+  return [runs + sync, isUpdate ? '' : next].filter(Boolean).join('. ');
 }
 
 /** CNIs whose agents Ichor recognises by name, even if an operator creates them. */

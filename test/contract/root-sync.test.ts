@@ -1,0 +1,88 @@
+/** When a run waits for the root of Flux or Argo CD. Each tool has one cluster, which its tests use in sequence. */
+import { beforeAll, describe, expect, test } from 'vitest';
+import { chainWorld, type ChainOptions } from '../support/chain-repository.ts';
+import type { OperatorWorld } from '../support/example-world.ts';
+import { updateAs } from '../support/foreign-addons.ts';
+
+const WAIT = 'install-addon/gitops';
+const FLUX = {
+  tool: 'flux',
+  named: 'GitRepository flux-system/flux-system',
+  root: {
+    apiVersion: 'source.toolkit.fluxcd.io/v1',
+    plural: 'gitrepositories',
+    namespace: 'flux-system',
+    name: 'flux-system',
+  },
+};
+const ARGO = {
+  tool: 'argocd',
+  named: 'Application argocd/cluster',
+  root: { apiVersion: 'argoproj.io/v1alpha1', plural: 'applications', namespace: 'argocd', name: 'cluster' },
+};
+
+const planned = async (world: OperatorWorld) => (await world.plan()).plan.steps.map(({ id }) => id);
+
+describe.each([FLUX, ARGO])('$tool', { timeout: 300_000 }, ({ tool, named, root }) => {
+  let inside: OperatorWorld;
+  const file = { token: 'first', path: 'home', label: 'a', variable: 'TOKEN' };
+  const open = (options: ChainOptions = { inside }) =>
+    chainWorld(
+      `labels: { tier: ${file.label} }
+gitops: { ${tool}: { repo: "https://git.example/ops", path: ${file.path}, credentials: { username: git, password: { env: ${file.variable} } } } }`,
+      { cni: 'flannel', hasTalosDns: true, addonSources: { secret: async () => file.token }, ...options },
+    );
+  const simulate = (what: string, value: string | null) =>
+    updateAs(inside, 'test', root, { metadata: { annotations: { [`simulated/${what}`]: value } } });
+  /** Presses Ctrl-C once the run waits for the root. */
+  const interruptedApply = async () => {
+    const stop = new AbortController();
+    const world = await open({
+      inside,
+      onEvent: (event) => void (event.kind === 'step-waiting' && event.what.includes(named) && stop.abort()),
+    });
+    return world.apply(stop.signal);
+  };
+
+  beforeAll(async () => {
+    inside = await open({});
+    await inside.apply();
+  }, 300_000);
+
+  test('a revoked login is no step, holds up no other change, and is named in the last line', async () => {
+    simulate('revoked', 'true');
+    expect(await planned(inside)).toEqual([]);
+
+    // Another variable with the same token updates the add-on, but not its login.
+    Object.assign(file, { label: 'b', variable: 'SAME_TOKEN' });
+
+    expect(await interruptedApply()).toMatchObject({ exit: 0, message: expect.stringContaining(named) });
+  });
+
+  test.each([{ token: 'second' }, { path: 'other' }])('after %o, every run waits until one sync', async (change) => {
+    Object.assign(file, change);
+    expect(await interruptedApply()).toMatchObject({ exit: 130 });
+    const resumed = await open();
+    expect(await planned(resumed)).toEqual([WAIT]);
+
+    simulate('revoked', null);
+    expect(await resumed.apply()).toMatchObject({ exit: 0 });
+    simulate('revoked', 'true');
+
+    expect(await planned(resumed)).toEqual([]);
+  });
+
+  if (tool === 'argocd')
+    test('a file that has left Git is named, and does not hold up a new token', async () => {
+      simulate('revoked', null);
+      simulate('left-git', 'old');
+      expect(await planned(await open())).toEqual([]);
+
+      file.token = 'third';
+
+      expect(await interruptedApply()).toMatchObject({
+        exit: 0,
+        message: expect.stringMatching(`${named}.*has left Git`),
+      });
+    });
+});
