@@ -28,6 +28,8 @@ export interface AddonSources {
   password(): string;
   /** Reads the text files of a GitOps repository. Undefined if nothing is fetched. */
   readRepository(repository: RepositoryWants, signal: AbortSignal): Promise<GitFiles | undefined>;
+  /** Fetches `repo` as the cluster would, with no other login than `credentials`. Rejects with Git's reason. Absent in a simulation. */
+  readonly tryRepository?: (repository: RepositoryWants, signal: AbortSignal) => Promise<unknown>;
   /** The commit that `readRepository` has last fetched. */
   readonly fetchedCommit?: () => string | undefined;
 }

@@ -90,6 +90,28 @@ test('the password is passed to git, and a wrong password never appears in the e
   }
 });
 
+test("in an isolated fetch, the user's own login does not hide a wrong password", async () => {
+  const server = await serve('s3cret');
+  const home = join(folder, 'home');
+  mkdirSync(home);
+  writeFileSync(join(home, '.gitconfig'), `[http]\nextraHeader = Authorization: Basic ${btoa('home:s3cret')}\n`);
+  const order = {
+    repo: `http://127.0.0.1:${server.port}/ops/.git`,
+    revision: 'main',
+    env: { PATH: process.env['PATH'], HOME: home },
+    username: 'home',
+    password: 'wrong-one',
+  };
+  try {
+    expect((await fetchRepository(order, signal)).has('apps/cilium.yaml')).toBe(true);
+    await expect(fetchRepository({ ...order, isIsolated: true }, signal)).rejects.toThrow('Authentication failed');
+    const files = await fetchRepository({ ...order, isIsolated: true, password: 's3cret' }, signal);
+    expect(files.has('apps/cilium.yaml')).toBe(true);
+  } finally {
+    server.close();
+  }
+});
+
 /** A fake ssh. Logs its arguments and the keys that the agent offers, then serves the repository. */
 const SSH = `#!/bin/sh
 { echo "$@"; ssh-add -L; } > "${folder}/ssh.log"

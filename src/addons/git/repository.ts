@@ -25,6 +25,8 @@ export interface GitFetchOptions {
   /** Lines of known_hosts. */
   readonly knownHosts?: string;
   readonly env: Readonly<Record<string, string | undefined>>;
+  /** Leaves out the user's own keys, logins and settings of Git and SSH, which a cluster does not have. */
+  readonly isIsolated?: boolean;
   /** Gets the commit that `revision` has turned out to be. */
   readonly onCommit?: (commit: string) => void;
 }
@@ -91,7 +93,7 @@ export async function fetchRepository(options: GitFetchOptions, signal: AbortSig
   const agents: { end?: () => void } = {};
   try {
     const env = {
-      ...options.env,
+      ...(options.isIsolated === true ? isolated(options.env, folder) : options.env),
       GIT_TERMINAL_PROMPT: '0',
       ...passwordHelper(options),
       ...(await sshSettings(options, { folder, agents, signal })),
@@ -115,6 +117,13 @@ export async function fetchRepository(options: GitFetchOptions, signal: AbortSig
     agents.end?.();
     await rm(folder, { recursive: true, force: true });
   }
+}
+
+/** `home` has no settings. Proxies and trusted certificates in the environment stay. */
+function isolated(env: GitFetchOptions['env'], home: string): GitFetchOptions['env'] {
+  const personal = /^(?:GIT_(?!SSL_|EXEC_PATH)|SSH_|XDG_CONFIG_HOME|NETRC)/;
+  const kept = Object.entries(env).filter(([name]) => !personal.test(name));
+  return { ...Object.fromEntries(kept), HOME: home, GIT_CONFIG_NOSYSTEM: '1' };
 }
 
 /** Strips credentials from URLs such as `https://home:TOKEN@git.example/ops`. */
@@ -148,12 +157,13 @@ interface SshContext {
 }
 
 async function sshSettings(
-  { sshKey, knownHosts, env }: GitFetchOptions,
+  { sshKey, knownHosts, env, isIsolated }: GitFetchOptions,
   { folder, agents, signal }: SshContext,
 ): Promise<Readonly<Record<string, string>>> {
   const hosts = join(folder, 'known_hosts');
   if (knownHosts !== undefined) await writeFile(hosts, `${knownHosts.trimEnd()}\n`);
-  const ssh = [env['GIT_SSH_COMMAND'] ?? 'ssh', '-o BatchMode=yes'];
+  const program = isIsolated === true ? 'ssh -F /dev/null -o IdentityFile=none' : env['GIT_SSH_COMMAND'];
+  const ssh = [program ?? 'ssh', '-o BatchMode=yes'];
   if (knownHosts !== undefined) ssh.push(`-o "UserKnownHostsFile=${hosts}"`, '-o StrictHostKeyChecking=yes');
   const command = { GIT_SSH_COMMAND: ssh.join(' ') };
   if (sshKey === undefined) return command;

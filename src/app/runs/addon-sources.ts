@@ -4,7 +4,7 @@ import { dirname, resolve } from 'node:path';
 import { changesCluster, type HelmCommand, withRetriedDownloads } from '../../addons/helm/port.ts';
 import { createHelm, type ApiAccess, type HelmOptions } from '../../addons/helm/program.ts';
 import { HELM_COMMANDS, helmOutput, ROLE_FLAG } from '../../sim/cluster/helm.ts';
-import { fetchRepository, readCheckout } from '../../addons/git/repository.ts';
+import { fetchRepository, readCheckout, type GitFetchOptions } from '../../addons/git/repository.ts';
 import { podImages } from '../../addons/pod-images.ts';
 import type { AddonSources } from '../../addons/sources.ts';
 import { IchorError, messageOf } from '../../base/errors.ts';
@@ -16,6 +16,7 @@ import { request } from '../../images/http.ts';
 import { isSopsText } from '../../secrets/sops/file.ts';
 import { createSystemSources } from '../../secrets/system-sources.ts';
 import { standInManifests, withOperators } from '../../sim/cluster/stand-ins.ts';
+import type { RepositoryWants } from '../../spec/gitops.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { readTextFile } from '../../base/text-file.ts';
 import { chartFinding, manifestLocationFinding, refuseFinding } from '../project/confinement.ts';
@@ -58,10 +59,11 @@ export function addonSources(
       refuseFinding(chartFinding(confinement, command.source));
     return program(command, session, signal);
   };
+  const secret: AddonSources['secret'] = (reference) => secrets.resolve(reference);
   let fetchedCommit: string | undefined;
   return {
     env: host.env,
-    secret: (reference) => secrets.resolve(reference),
+    secret,
     checkSecretFile: (file, signal) => clearSecretProblem({ ...host, signal }, file),
     password: () => Buffer.from(host.random.bytes(24)).toString('base64url'),
     helm,
@@ -69,23 +71,13 @@ export function addonSources(
     chartLogin: chartLoginsOf(cluster, secrets),
     helmImage: podImages(cluster).helm,
     fetchedCommit: () => fetchedCommit,
-    async readRepository({ checkout, repo = '', revision = 'HEAD', credentials = {} }, signal) {
-      if (checkout !== undefined) return readCheckout(resolve(host.cwd, checkout));
-      const { username, knownHosts, password, sshKey } = credentials;
-      return fetchRepository(
-        {
-          repo,
-          revision,
-          env: host.env,
-          onCommit: (commit) => void (fetchedCommit = commit),
-          ...(username !== undefined && { username }),
-          ...(knownHosts !== undefined && { knownHosts }),
-          ...(password !== undefined && { password: await secrets.resolve(password) }),
-          ...(sshKey !== undefined && { sshKey: await secrets.resolve(sshKey) }),
-        },
-        signal,
-      );
+    async readRepository(repository, signal) {
+      if (repository.checkout !== undefined) return readCheckout(resolve(host.cwd, repository.checkout));
+      const onCommit = (commit: string): void => void (fetchedCommit = commit);
+      return fetchRepository({ ...(await fetchOptions(repository, host, secret)), onCommit }, signal);
     },
+    tryRepository: async (repository, signal) =>
+      fetchRepository({ ...(await fetchOptions(repository, host, secret)), isIsolated: true }, signal),
     async readFile(place, signal) {
       if (confinement !== undefined) refuseFinding(manifestLocationFinding(confinement, place));
       if (!isAddress(place)) return readManifestFile(host, manifestSource(cluster, place), sources);
@@ -96,6 +88,23 @@ export function addonSources(
         hint: 'Check the version in the cluster file. Without internet, download the manifest and use its local path instead of the URL.',
       });
     },
+  };
+}
+
+async function fetchOptions(
+  { repo = '', revision = 'HEAD', credentials = {} }: RepositoryWants,
+  { env }: Host,
+  secret: AddonSources['secret'],
+): Promise<GitFetchOptions> {
+  const { username, knownHosts, password, sshKey } = credentials;
+  return {
+    repo,
+    revision,
+    env,
+    ...(username !== undefined && { username }),
+    ...(knownHosts !== undefined && { knownHosts }),
+    ...(password !== undefined && { password: await secret(password) }),
+    ...(sshKey !== undefined && { sshKey: await secret(sshKey) }),
   };
 }
 

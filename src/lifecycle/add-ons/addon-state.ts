@@ -35,6 +35,13 @@ export function wantedRecipes(cluster: Cluster, { platform }: Observation): read
   return recipesOf(cluster, [...foreignAddons, ...addons]);
 }
 
+/** The add-on's key in the cluster file. */
+export function keyPathOf({ name, item }: Recipe): readonly (string | number)[] {
+  if (item !== undefined) return item.path;
+  if (name === 'cni') return ['network', 'cni'];
+  return name === 'gitops' ? ['gitops'] : ['features', name];
+}
+
 export function addonState(name: string, { platform }: Observation): AddonState {
   const {
     addons = [],

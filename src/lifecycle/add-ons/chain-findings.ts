@@ -1,12 +1,12 @@
 /** The findings that a plan reports about the bootstrap chain. */
 import type { Recipe } from '../../addons/recipe.ts';
 import { recipeText } from '../../addons/recipes.ts';
-import { byRule } from '../../reference/rules/rules.ts';
+import { byRule, predictsFailure, RULES } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { findingAt } from '../../spec/lint/rule.ts';
 import { premiseOf } from '../core/plan/premises.ts';
 import type { Draft, PlanInput } from '../core/step/draft.ts';
-import { addonState } from './addon-state.ts';
+import { addonState, keyPathOf } from './addon-state.ts';
 import { unreadableChainFindings } from '../../spec/lint/bootstrap.ts';
 import { traitsOf } from '../core/step/step-kind.ts';
 
@@ -20,11 +20,26 @@ export function chainFindings({ input, steps }: Draft, recipes: readonly Recipe[
     // An item that waits for the user's CNI has no step yet, but a new cluster still depends on it.
     const affected = own.length > 0 ? own : steps.filter((step) => traitsOf(step).startsEtcd === 'empty');
     if (affected.length === 0) return [];
-    const path = recipes.find(({ name }) => name === finding.addon)?.item?.path ?? ['bootstrap'];
+    const recipe = recipes.find(({ name }) => name === finding.addon);
+    const path = recipe === undefined ? ['bootstrap'] : keyPathOf(recipe);
     const isCertain = premiseOf(finding, affected, input.observation) === 'seen';
     return { ...findingAt(input.cluster, finding, path), ...(isCertain && { stops: affected.map(({ id }) => id) }) };
   });
   return [...predicted, ...leftToGitFindings(input, recipes)];
+}
+
+/**
+ * For a file without `bootstrap`, whose own rules judge the values, CRDs and DNS of its add-ons. Where one of those predicts a failure,
+ * rendering must neither repeat it nor overrule its entry in `accept`.
+ */
+export function withoutRepeatedFailures(findings: readonly Finding[]): readonly Finding[] {
+  const isRendered = ({ rule }: Finding): boolean => rule.startsWith('bootstrap-');
+  const ofFile = findings.filter(
+    (one) => !isRendered(one) && one.rule !== 'rebuild-source-fails' && predictsFailure(RULES.get(one.rule)),
+  );
+  const isRepeated = ({ addon, rule }: Finding): boolean =>
+    ofFile.some((one) => one.addon === addon && (one.certain !== undefined || rule === 'bootstrap-without-dns'));
+  return findings.filter((one) => !isRendered(one) || !isRepeated(one));
 }
 
 /** An edit of the file is never ignored in silence. */

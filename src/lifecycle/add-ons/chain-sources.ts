@@ -55,8 +55,9 @@ export async function readChainSources(
   return found;
 }
 
-function fileOrigin({ source, item }: Recipe): string {
+function fileOrigin({ source, item, version, latest }: Recipe): string {
   if (source.kind === 'chart' && isLocalChart(source)) return source.chart;
+  if (version === undefined && latest !== undefined) return "Ichor's defaults";
   return item?.helmfile ?? 'the cluster file';
 }
 

@@ -294,12 +294,24 @@ function syncFindings(recipe: Recipe, toolNamespace: string | undefined, forecas
 const BROKEN_CHART =
   /don't meet the specifications|parse error|requires kubeVersion|path ".*" not found|missing in charts\/|not found in \S+ repository/;
 const FAILED_TEMPLATE = /execution error at|nil pointer evaluating/;
+/** A server's answer that it lacks the chart or manifest, or refuses the login. A 403 may come from a proxy or a rate limit. */
+const NOT_SERVED =
+  /not found in \S+ (?:repository|index)|no chart (?:version|name) found|\S+:\S+: not found|manifest unknown|404 Not Found|401:? Unauthorized|answered (?:401|404|410)/i;
 
-function renderFailure({ title, source, item }: Recipe, reason: unknown, forecast: Forecast): Finding {
+function renderFailure({ title, source, item, follows }: Recipe, reason: unknown, forecast: Forecast): Finding {
   const why = messageOf(reason);
   const { code, hint } = reason instanceof IchorError ? reason : { code: undefined, hint: undefined };
   const lacksHelm = source.kind === 'chart' && code === 'not-found';
   const isLocalFile = source.kind === 'files' && source.places.length > 0 && !source.places.join().includes('://');
+  // Outside `bootstrap`, only a rebuild checks an add-on, and no consent guards one that is unchecked.
+  const isPlain = follows === undefined;
+  if (isPlain && NOT_SERVED.test(why))
+    return {
+      ...byRule('rebuild-source-fails'),
+      certain: 'always',
+      message: `${title} cannot be installed: ${why}`,
+      hint: 'Correct its version or its source. The login for a chart goes under `chartLogins`.',
+    };
   const isCertain =
     isLocalFile ||
     code === 'invalid-input' ||
@@ -315,8 +327,8 @@ function renderFailure({ title, source, item }: Recipe, reason: unknown, forecas
     return { ...FAILS, message: `${title}${listed} cannot be installed: ${why}`, hint: advice };
   }
   return {
-    ...byRule('bootstrap-not-rendered'),
-    message: `the bootstrap chain is not fully checked: ${lacksHelm ? 'there is no `helm` on the PATH' : why}`,
+    ...byRule(isPlain ? 'rebuild-source-unchecked' : 'bootstrap-not-rendered'),
+    message: `${isPlain ? `${title} could not be` : 'the bootstrap chain is not fully'} checked: ${lacksHelm ? 'there is no `helm` on the PATH' : why}`,
     hint: lacksHelm
       ? 'Install Helm 3.14 or later to have the charts checked first. Without it, a pod in the cluster installs them unchecked.'
       : 'The install tries again, and fails if the cause remains.',

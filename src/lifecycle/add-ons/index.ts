@@ -7,12 +7,13 @@ import { tryAddon } from './steps/try-addon.ts';
 
 export { missingHardwareFindings } from './missing-hardware.ts';
 export { addonState, wantedRecipes } from './addon-state.ts';
+export { withoutRepeatedFailures } from './chain-findings.ts';
 export { ciliumBeforeKernel, ciliumKernelFindings } from './cilium-kernel.ts';
 export { awaitApplications, findFirstSyncProblems } from './first-sync.ts';
-export { pinnedLinks, readChainLinkFindings } from './pinned-links.ts';
+export { pinnedLinks } from './pinned-links.ts';
 export { planAddons } from './plan-addons.ts';
 export { checkCheckout, type CheckoutVerdict } from './outdated-checkout.ts';
-export { readChain, readChainFindings, withChainFindings, type ChainReading } from './read-chain.ts';
+export { readChainBeforeWipe, readChainFindings, withChainFindings, type ChainReading } from './read-chain.ts';
 export { removalsFirst } from './removals-first.ts';
 export { recordRootSync, withUnsyncedRoot } from './root-sync.ts';
 export { installAddon, readCniImages } from './steps/install-addon.ts';

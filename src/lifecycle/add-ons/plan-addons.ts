@@ -20,6 +20,7 @@ import { unresolvedAddonFindings, updateFindings } from './addon-findings.ts';
 import {
   addonState,
   isApplied,
+  keyPathOf,
   needsUpdate,
   needsWrite,
   neededRepairs,
@@ -79,12 +80,6 @@ function planAddon(draft: Draft, recipe: Recipe): readonly Finding[] {
   if (step !== undefined) draft.steps.push(step);
   planRestart(draft, recipe, step, state);
   return [...findings, ...(isCni && step !== undefined ? gitFindings(recipe, step, draft.input) : [])];
-}
-
-function keyPathOf({ name, item }: Recipe): readonly (string | number)[] {
-  if (item !== undefined) return item.path;
-  if (name === 'cni') return ['network', 'cni'];
-  return name === 'gitops' ? ['gitops'] : ['features', name];
 }
 
 function addonDelayFinding(draft: Draft, { name }: Recipe, { installed }: AddonState): Finding | undefined {

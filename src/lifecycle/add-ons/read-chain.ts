@@ -5,7 +5,7 @@ import type { Recipe } from '../../addons/recipe.ts';
 import { recipesOf } from '../../addons/recipes.ts';
 import type { AddonSources } from '../../addons/sources.ts';
 import { servedApis } from '../../kubernetes/addons/kinds.ts';
-import { valueOf, type PlatformObservation } from '../../observe/facts/observation.ts';
+import { valueOf, type Observation, type PlatformObservation } from '../../observe/facts/observation.ts';
 import { hasEtcd } from '../../observe/facts/node-state.ts';
 import { configOf, configuredDns } from '../../render/configured.ts';
 import { leavesCniToUser } from '../../spec/bootstrap/roles.ts';
@@ -20,19 +20,41 @@ import { byRule } from '../../reference/rules/rules.ts';
 import { gitOpsOf } from '../../spec/gitops.ts';
 import { findLockedSecret, findMissingDecryptionSecret } from './chain-age-keys.ts';
 import { completeFromGit, readChainSources, type ChainDeps } from './chain-sources.ts';
+import { olderVersionFindings } from './older-versions.ts';
+import { readChainLinkFindings } from './pinned-links.ts';
+import { readLoginFindings } from './repository-login.ts';
 
 export type ChainReading = Pick<PlanInput, 'chainFindings' | 'chainSources'>;
 
+/** Checks that a new cluster can get its chain and its repository. Without `bootstrap`, the chain is the CNI and the GitOps tool. */
+export async function readChainBeforeWipe(deps: RunDeps, old: Observation, signal: AbortSignal): Promise<ChainReading> {
+  const chain =
+    deps.cluster.bootstrap === undefined
+      ? recipesOf(deps.cluster).filter(({ name }) => name === 'cni' || name === 'gitops')
+      : chainOf(deps);
+  const { chainSources, chainFindings = [] } = await readChain(deps, undefined, signal, chain);
+  return {
+    chainSources,
+    chainFindings: [
+      ...chainFindings,
+      ...(await readChainLinkFindings(deps, signal)),
+      ...(await readLoginFindings(deps, old, signal)),
+      ...(await olderVersionFindings(deps, chain, old, signal)),
+    ],
+  };
+}
+
 /** What a plan must know of the items that it may install. Without `platform`, those are all. */
-export async function readChain(
+async function readChain(
   deps: RunDeps,
   platform: PlatformObservation | undefined,
   signal: AbortSignal,
+  chain = chainOf(deps),
 ): Promise<ChainReading> {
-  const due = chainOf(deps).filter((recipe) => isDue(recipe, platform));
+  const due = chain.filter((recipe) => isDue(recipe, platform));
   // Comes first, since rendering takes long enough for a `git pull` to come between the files and their commit.
   const chainSources = await readChainSources(deps, due, platform, signal);
-  return { chainSources, chainFindings: await readChainFindings(deps, platform, signal) };
+  return { chainSources, chainFindings: await readChainFindings(deps, platform, signal, chain) };
 }
 
 function chainOf({ cluster }: ChainDeps): readonly Recipe[] {
@@ -46,11 +68,11 @@ export async function readChainFindings(
   deps: ChainDeps,
   platform: PlatformObservation | undefined,
   signal: AbortSignal,
+  chain: readonly Recipe[] = chainOf(deps),
 ): Promise<readonly Finding[]> {
   const { cluster, tools } = deps;
   const { addons } = tools;
   if (addons === undefined) return [];
-  const chain = chainOf(deps);
   const due = chain.filter((recipe) => isDue(recipe, platform));
   // Also those that are not due: a plan may restore a deleted Secret.
   const inClear = await clearSecretFindings(chain, addons.sources, signal);

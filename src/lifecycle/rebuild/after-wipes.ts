@@ -14,7 +14,7 @@ import {
 import { isLocked } from '../../observe/facts/volumes.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { controlPlanes, type NodeSpec } from '../../spec/model.ts';
-import { installAddon } from '../add-ons/index.ts';
+import { installAddon, withoutRepeatedFailures } from '../add-ons/index.ts';
 import { planCluster } from '../apply/index.ts';
 import { consentsOf } from '../core/plan/invariants.ts';
 import { barringFindings, subplanForNodes, type Plan, withoutSteps } from '../core/plan/plan.ts';
@@ -98,12 +98,13 @@ export function announceBuild(draft: Draft, only: string | undefined): readonly 
     estimateMs: plan.estimateMs,
   });
   const rebuilt = input.cluster.nodes.filter(({ name }) => (only ?? name) === name);
-  const warnings = [
+  const found = [
     ...findingsAboutSteps(plan, { ...input, observation: rules.observation }),
     ...[...plan.findings, ...(plan.accepted ?? [])].filter(
       ({ addon, rule }) => addon !== undefined || predictsFailure(RULES.get(rule)),
     ),
   ].filter(({ stops }) => stops === undefined || plan.steps.some(({ id }) => stops.includes(id)));
+  const warnings = input.cluster.bootstrap === undefined ? withoutRepeatedFailures(found) : found;
   return [
     // A failure of the build stops the wipes.
     ...warnings.map((one) => (one.stops === undefined ? one : { ...one, stops: steps.map(({ id }) => id) })),

@@ -34,8 +34,7 @@ import { readCniFact } from '../../observe/observer/cni-in-git.ts';
 import type { Consent } from '../core/consent/consent.ts';
 import {
   checkCheckout,
-  readChain,
-  readChainLinkFindings,
+  readChainBeforeWipe,
   withChainFindings,
   type ChainReading,
   type CheckoutVerdict,
@@ -129,11 +128,11 @@ function createRebuildOperation(
         ...(await readNotReinstalled(deps, input, signal)),
         ...(await readOutliving(deps, input, signal)),
       ];
-      const { chainFindings = [], chainSources } = await readChain(deps, undefined, signal);
+      const { chainFindings = [], chainSources } = await readChainBeforeWipe(deps, input.observation, signal);
       return {
         ...memory,
         outliving,
-        chainFindings: [...chainFindings, ...(await readChainLinkFindings(deps, signal))],
+        chainFindings,
         chainSources,
         checkout: await checkCheckout(deps, input.observation, signal),
         cniInGit: await readCniFact(deps.tools.cniInGit, signal),

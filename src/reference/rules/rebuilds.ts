@@ -26,6 +26,24 @@ export const REBUILD_RULES = {
     'Make sure that the folder has the current versions.',
     'in-plan',
   ],
+  'rebuild-source-fails': [
+    'warning',
+    'The new cluster could not get its CNI, GitOps tool or repository: a version or branch does not exist, or a login is refused or unreadable.',
+    'Correct the version, the repository or the credentials.',
+    { breaks: ['addon-install'] },
+  ],
+  'rebuild-source-unchecked': [
+    'warning',
+    'The CNI, the GitOps tool or the login to its repository could not be checked before the wipe.',
+    'Fix the cause, or check it by hand.',
+    'in-plan',
+  ],
+  'rebuild-older-version': [
+    'warning',
+    'A rebuild installs an older version of an add-on than the one that runs.',
+    'Set its `version` to the running one.',
+    'in-plan',
+  ],
   'rebuild-other-flux': [
     'warning',
     'flux-operator runs Flux, and the rebuilt cluster gets the published manifest instead.',

@@ -48,6 +48,7 @@ export const fluxCredentials: Scenario = {
     lab.edit((file) => (file['labels'] = { 'example.org/login': 'revoked' }));
     expect((await lab.ichor('apply --yes')).text).toMatch(/lab is up;.*GitRepository flux-system\/flux-system/);
     lab.write(unlabelled);
+    expect((await lab.start('rebuild --dry-run').ended).text).toContain('could not sync from Git');
 
     lab.writeFile('git.token', token);
     await lab.ichor('plan', 2);
@@ -80,8 +81,18 @@ export const fluxRebuild: Scenario = {
     if (lab.file['gitops'] === undefined) await installFlux(lab);
     const uid = async (): Promise<unknown> => at(await lab.witness.get(SECRET), 'metadata', 'uid');
     const [greeting, oldUid] = [await storedGreeting(lab), await uid()];
+    const rebuild = 'rebuild --yes --confirm destroy:lab,erase:cp-1,erase:w-1';
+    const [text, token] = [lab.readFile('cluster.yaml'), lab.readFile('git.token')];
 
-    await lab.ichor('rebuild --yes --confirm destroy:lab,erase:cp-1,erase:w-1');
+    // Only the nodes resolve the server's name.
+    lab.writeFile('cluster.yaml', text.replace(SITE.git, SITE.git.replace(SITE.registry.name, SITE.registry.address)));
+    lab.writeFile('git.token', 'mistyped-token');
+    expect((await lab.ichor(rebuild, 4)).text).toMatch(/could not sync from Git.*Authentication failed/);
+    expect(await uid()).toBe(oldUid);
+    lab.writeFile('cluster.yaml', text);
+    lab.writeFile('git.token', token);
+
+    await lab.ichor(rebuild);
 
     await expectServed(lab, greeting);
     expect(await uid()).not.toBe(oldUid);
