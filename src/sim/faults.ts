@@ -49,7 +49,7 @@ export type MachineFault =
   | { readonly kind: 'disk-missing'; readonly disk: string }
   /** Disks with the same driver swap device names at every boot, until `heal` clears the fault. */
   | { readonly kind: 'disk-names-swap' }
-  /** Talos reports offset 0 for the META and EPHEMERAL partitions, until `heal` clears the fault. */
+  /** Talos reports offset 0 for META, EPHEMERAL and user volumes, until `heal` clears the fault. */
   | { readonly kind: 'zero-offsets' }
   /**
    * The installer cannot be pulled, or ends with an error: `task "upgrade" failed: exit code 1`. With `failed to install grub` in the message,

@@ -62,6 +62,13 @@ export const DISK_BEHAVIOURS: readonly Behaviour[] = [
       'siderolabs/talos 1.13.9 internal/app/machined/pkg/controllers/block/volume_manager.go, internal/volumes/{locate,grow,disk,partition,format}.go',
   },
   {
+    name: 'volume-type',
+    what: 'A ready volume keeps its type, place and format until its document is removed or the machine boots. A directory stays on EPHEMERAL, hidden by whatever is mounted over it.',
+    mark: 'read in source',
+    source:
+      'siderolabs/talos 1.14.1 controllers/block/{volume_manager,mount}.go; a directory that became a partition at the next boot was seen in a virtual machine',
+  },
+  {
     name: 'encryption-keys',
     what: "An encrypted partition must open with one of its existing keys before the config's other keys are added. Adding a key never fails. STATE and whole disks have no keys.",
     mark: 'read in source',

@@ -24,6 +24,8 @@ export interface Partition {
 }
 
 export interface DiskContent {
+  /** The UUID of a whole-disk volume's file system. */
+  readonly uuid?: string;
   /** The whole disk's format according to blkid: `gpt`, `lvm2-pv`, `bluestore`. Empty for a blank disk. */
   readonly format: string;
   /** The label of a file system on the whole disk. */

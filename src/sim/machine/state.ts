@@ -106,6 +106,11 @@ export interface VolumeState {
   /** The disk's kernel name and the partition number. A directory has neither, and a whole disk has no number. */
   readonly disk?: string;
   readonly index?: number;
+  /** The type at the volume's first pass. Talos never updates it. */
+  readonly type?: 'partition' | 'disk' | 'directory';
+  /** The format with which the volume became ready. */
+  readonly filesystem?: string;
+  readonly isEncrypted?: boolean;
 }
 
 /** The Talos installation on the system disk, and the data on its partitions. */
@@ -316,7 +321,7 @@ export interface Machine {
   readonly swapsDiskNames?: boolean;
   /** Maps the names that disks were defined with to their current names. */
   readonly renamedDisks?: Readonly<Record<string, string>>;
-  /** True while META and EPHEMERAL are reported at offset 0. */
+  /** True while META, EPHEMERAL and user volumes are reported at offset 0. */
   readonly hasZeroOffsets?: boolean;
   readonly clockSkewMs: number;
   /** Additional lines of the kernel log, until the fault is cleared. */

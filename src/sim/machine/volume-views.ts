@@ -55,11 +55,12 @@ export function volumeViews(machine: Machine): readonly VolumeView[] {
         id: desired.id,
         label: desired.label,
         type: desired.type,
-        isEncrypted: place.partition === undefined ? desired.isEncrypted : place.partition.content === 'luks',
+        isEncrypted: desired.isEncrypted,
         filesystem: desired.filesystem,
         ...(desired.target === undefined ? {} : { target: desired.target }),
         ...state,
         ...place,
+        ...(place.partition !== undefined && { isEncrypted: place.partition.content === 'luks' }),
       },
     ];
   });

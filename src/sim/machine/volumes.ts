@@ -58,11 +58,14 @@ export function findPartition(machine: Machine, label: string): FoundPartition |
 /** Schedules a volume pass if the config or the disks have changed. */
 export function reconcileVolumes(turn: Turn): void {
   const run = runOf(turn);
-  if (!managesVolumes(machineOf(turn)) || hasJob(turn, 'volumes')) return;
+  if (!managesVolumes(machineOf(turn))) return;
   const { contents, missingDisks } = machineOf(turn);
   const seen = run.volumesSeen;
   if (seen?.config === run.config && seen?.contents === contents && seen.missingDisks === missingDisks) return;
-  startJob(turn, 'volumes', turn.latencies.volume);
+  // A volume's status ends with its document, even if another document of that name arrives before the pass.
+  const kept = Object.entries(run.volumes).filter(([id]) => run.config?.facts.volumes.some((one) => one.id === id));
+  if (kept.length < Object.keys(run.volumes).length) updateRun(turn, { volumes: Object.fromEntries(kept) });
+  if (!hasJob(turn, 'volumes')) startJob(turn, 'volumes', turn.latencies.volume);
 }
 
 /** Runs one pass over all declared volumes. */
@@ -116,27 +119,36 @@ function runVolumePass(
   const volumePass: VolumePass = { machine, seed, contents: machine.contents, openWave: 0 };
   const volumes: Record<string, VolumeState> = {};
   for (const desired of run.config?.facts.volumes ?? []) {
-    const state = reconcileVolume(volumePass, desired, run.volumes[desired.id]);
+    const before = run.volumes[desired.id];
+    const state = reconcileVolume(volumePass, desired, before);
     if (state.phase !== 'ready' && desired.label !== 'existing-volume')
       volumePass.openWave = Math.min(volumePass.openWave, desired.wave - 1);
-    volumes[desired.id] = state;
+    const { filesystem, isEncrypted } = desired;
+    volumes[desired.id] = { type: before?.type ?? desired.type, filesystem, isEncrypted, ...state };
   }
   return { contents: volumePass.contents, volumes };
 }
 
 function reconcileVolume(volumePass: VolumePass, desired: DesiredVolume, before: VolumeState | undefined): VolumeState {
+  // A volume that is ready does not change until the next boot, even if its document does.
+  if (before?.phase === 'ready' && isStillThere(volumePass, desired, before)) return before;
   if (desired.type === 'directory') return { phase: 'ready' };
   // Talos looks for a whole-disk volume without `system_disk`, before it considers creating it.
   if (desired.type === 'disk' && /\bsystem_disk\b/.test(desired.match))
     return failedVolumeState('error evaluating disk locator: no such attribute(s): system_disk');
-  const found = locate(volumePass, desired);
-  // A volume that is ready does not change until the next boot, even if its document does.
-  if (before?.phase === 'ready' && found !== undefined)
-    return { ...before, disk: found.disk.name, index: found.partition.index };
+  const found = desired.type === 'disk' ? undefined : locate(volumePass, desired);
   if (found !== undefined) return prepareVolume(volumePass, desired, growPartition(volumePass, desired, found));
   if (desired.label === 'existing-volume') return { phase: 'missing' };
   if (desired.wave > volumePass.openWave) return { phase: 'waiting' };
   return provision(volumePass, desired);
+}
+
+function isStillThere(volumePass: VolumePass, { id, label }: DesiredVolume, { disk, index }: VolumeState): boolean {
+  if (disk === undefined) return true;
+  if (!presentDisks(volumePass.machine).some(({ name }) => name === disk)) return false;
+  const { format, partitions } = contentOf(volumePass, disk);
+  if (index === undefined) return format !== '';
+  return partitions.some((one) => one.index === index && (label === 'existing-volume' || one.label === id));
 }
 
 function locate({ machine, contents }: VolumePass, desired: DesiredVolume): FoundPartition | undefined {
@@ -253,15 +265,15 @@ function formatOf({ isEncrypted, filesystem }: DesiredVolume): string {
 function createVolumeOn(volumePass: VolumePass, desired: DesiredVolume, disk: DiskDefinition): VolumeState {
   const content = contentOf(volumePass, disk.name);
   const fresh = formatOf(desired);
-  if (desired.type === 'disk') {
-    setDiskContent(volumePass, disk, { format: fresh, partitions: [] });
-    return { phase: 'ready', disk: disk.name };
-  }
   const size = resolveMaxSize(desired, largestFree(disk.sizeBytes, content)?.size ?? 0);
   const uuid = seededUuid(
     volumePass.seed,
     `${volumePass.machine.definition.name}/${disk.name}/${desired.id}/${volumePass.machine.boots}/${volumePass.machine.run?.apiGeneration}`,
   );
+  if (desired.type === 'disk') {
+    setDiskContent(volumePass, disk, { format: fresh, partitions: [], uuid });
+    return { phase: 'ready', disk: disk.name };
+  }
   const made = allocate(disk.sizeBytes, content, {
     label: desired.id,
     size,

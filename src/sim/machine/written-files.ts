@@ -3,18 +3,18 @@
  * mounted over them.
  */
 import type { Machine } from './state.ts';
-import { findPartition } from './volumes.ts';
+import { contentOf, findPartition } from './volumes.ts';
 import { volumeViews } from './volume-views.ts';
 
 export interface WrittenFile {
   readonly path: string;
-  /** The GPT UUID of the partition that holds the file. */
+  /** The UUID of the partition or whole-disk volume that holds the file. */
   readonly partition: string;
 }
 
 export function writeFileOn(machine: Machine, path: string): readonly WrittenFile[] {
   const partition = backingPartition(machine, path);
-  const others = machine.writtenFiles.filter((file) => file.path !== path);
+  const others = machine.writtenFiles.filter((file) => file.path !== path || file.partition !== partition);
   return partition === undefined ? others : [...others, { path, partition }];
 }
 
@@ -29,5 +29,7 @@ function backingPartition(machine: Machine, path: string): string | undefined {
   const [nearest] = volumeViews(machine)
     .filter(({ phase, target }) => phase === 'ready' && target !== undefined && path.startsWith(`${target}/`))
     .toSorted((left, right) => (right.target ?? '').length - (left.target ?? '').length);
-  return nearest?.partition?.uuid ?? (nearest && findPartition(machine, 'EPHEMERAL')?.partition.uuid);
+  if (nearest?.disk !== undefined)
+    return nearest.partition?.uuid ?? contentOf(machine, nearest.disk).uuid ?? nearest.disk;
+  return nearest && findPartition(machine, 'EPHEMERAL')?.partition.uuid;
 }

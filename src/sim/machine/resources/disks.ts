@@ -114,7 +114,7 @@ function discoveredVolumes(view: RunningView): readonly ResourceDraft[] {
 
 function discoveredPartition(view: RunningView, disk: DiskDefinition, partition: Partition): ResourceDraft {
   const name = partitionName(disk.name, partition.index);
-  const isOffsetLost = view.machine.hasZeroOffsets === true && ['META', 'EPHEMERAL'].includes(partition.label);
+  const isOffsetLost = view.machine.hasZeroOffsets === true && /^(META$|EPHEMERAL$|u-)/.test(partition.label);
   return {
     id: name,
     owner: 'block.DiscoveryController',
