@@ -141,6 +141,7 @@ import { volumeFails } from './storage/volume-fails.ts';
 import { volumeLocked } from './storage/volume-locked.ts';
 import { volumeInUse } from './storage/volume-in-use.ts';
 import { volumeMismatch } from './storage/volume-mismatch.ts';
+import { volumeTypePending } from './storage/volume-type-pending.ts';
 import { volumeNotEncrypted } from './storage/volume-not-encrypted.ts';
 import { volumeWithoutDisk } from './storage/volume-without-disk.ts';
 import { volumeWithoutRoom } from './storage/volume-without-room.ts';
@@ -314,6 +315,7 @@ export const RULES: readonly Rule[] = [
   volumeFails,
   volumeInUse,
   volumeNotEncrypted,
+  volumeTypePending,
   diskFull,
   proxmoxContentType,
   proxmoxRootOnly,

@@ -98,6 +98,7 @@ const CASES: Readonly<Record<string, readonly Change[]>> = {
     all(unreached({ kind: 'maintenance' }), finding('install-disk-missing')),
   ],
   'bundle-outdated': found('bundle-outdated'),
+  'volume-type-pending': found('volume-type-pending'),
   'volume-not-encrypted': found('volume-not-encrypted'),
   'stray-ca': found('stray-ca'),
   'other-cluster': both((kind) => unreached({ kind }), 'foreign', 'mistaken'),

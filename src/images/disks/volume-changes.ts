@@ -12,6 +12,7 @@ import { isAtLeastMinor } from '../../catalog/version.ts';
 export interface PresentVolume {
   /** Volume id, which is the partition label: `u-data`, `EPHEMERAL`. */
   readonly id: string;
+  readonly type?: string | undefined;
   readonly sizeBytes: bigint | undefined;
   readonly filesystem?: string | undefined;
   readonly isEncrypted: boolean | undefined;
@@ -21,6 +22,7 @@ export interface PresentVolume {
 
 export interface WantedVolume {
   readonly id: string;
+  readonly type?: string | undefined;
   readonly minSizeBytes?: bigint | undefined;
   readonly maxSizeBytes?: bigint | undefined;
   readonly grow: boolean;
@@ -118,6 +120,9 @@ function isClearlyAbove(sizeBytes: bigint, limit: bigint): boolean {
 }
 
 function reasonsToRecreate(now: PresentVolume, want: WantedVolume): readonly string[] {
+  if (isKnownToDiffer(now.type, want.type))
+    return [`it changes from a ${now.type} to a ${want.type}, and Talos moves no data`];
+  if (now.type === 'directory') return [];
   return [
     whyWrongSize(now, want),
     isKnownToDiffer(now.isEncrypted, want.isEncrypted) &&

@@ -1,5 +1,5 @@
 /** Reads the declared volumes from a machine config's documents, whether they came from `volumes:` in the spec or from patches. */
-import { isRecord } from '../../base/record.ts';
+import { isRecord, optional } from '../../base/record.ts';
 import { parseSize } from '../../spec/size.ts';
 import { configValues } from '../../talos/config-values.ts';
 
@@ -12,6 +12,8 @@ export interface DeclaredVolume {
   readonly type: 'partition' | 'disk' | 'directory';
   /** CEL that chooses the disk; absent for EPHEMERAL on the system disk, and for volumes that need no disk. */
   readonly match?: string;
+  /** The partition label that an existing volume selects, if its selector asks for nothing else. */
+  readonly selectedLabel?: string;
   /** Absent if the size is unset or relative (`80%`, `-10GiB`). */
   readonly minSizeBytes?: bigint;
   readonly maxSizeBytes?: bigint;
@@ -58,6 +60,7 @@ function volumeOf(document: Tree): readonly DeclaredVolume[] {
       kind: known.kind,
       type: typeOf(document),
       ...(match === undefined ? {} : { match }),
+      ...optional('selectedLabel', selectedLabelOf(document)),
       ...sizeAt(provisioning, 'minSize', 'minSizeBytes'),
       ...sizeAt(provisioning, 'maxSize', 'maxSizeBytes'),
       ...(/^-|%$/.test(textAt(provisioning, 'maxSize') ?? '') && { hasRelativeMax: true }),
@@ -67,6 +70,11 @@ function volumeOf(document: Tree): readonly DeclaredVolume[] {
       isEncrypted: isRecord(document['encryption']),
     },
   ];
+}
+
+function selectedLabelOf(document: Tree): string | undefined {
+  const match = textAt(treeAt(treeAt(document, 'discovery'), 'volumeSelector'), 'match') ?? '';
+  return /^volume\.partition_label\s*==\s*["']([^"']+)["']$/.exec(match.trim())?.[1];
 }
 
 function typeOf(document: Tree): DeclaredVolume['type'] {
@@ -95,8 +103,14 @@ function textAt(tree: Tree, key: string): string | undefined {
 /** The id of the volume that a document declares: `u-data` for `UserVolumeConfig/data`. Undefined for other documents. */
 export function volumeIdOf(document: string): string | undefined {
   const [kind, name] = document.split('/');
+  if (kind === 'ExternalVolumeConfig' && name !== undefined) return `x-${name}`;
   const [, known] = Object.entries(KINDS).find(([one]) => one === kind) ?? [];
   return known === undefined || name === undefined ? undefined : `${known.prefix}${name}`;
+}
+
+/** Where Talos mounts a user, existing or external volume. Undefined for the other kinds. */
+export function mountPathOf(id: string): string | undefined {
+  return /^[uex]-/.test(id) ? `/var/mnt/${id.slice(2)}` : undefined;
 }
 
 /** EPHEMERAL exists on every node. Without a config document, it takes all free space of the system disk. */

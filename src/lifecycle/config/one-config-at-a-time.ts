@@ -45,5 +45,6 @@ function sendersByNode(steps: readonly Step[]): ReadonlyMap<string | undefined, 
 
 function sendPhaseOf(step: Step): SendPhase {
   if (isRepair(step)) return 'mend';
+  if (traitsOf(step).sendsLast === true) return 'other';
   return traitsOf(step).isOnlyShown === true ? undefined : kindOf(step).sendsConfig;
 }

@@ -135,7 +135,8 @@ function unfitVolumes({ input, steps }: Draft, node: NodeSpec): readonly Pick<Fi
   return volumeNeeds(node, seen, declared).flatMap(({ volume: { id }, present, change }) => {
     const isLost = lostDisks.includes(present?.disk ?? '') || reset?.lostVolumes.includes(id) === true;
     if (!isLost && present !== undefined && isLocked(present)) return lockedFinding(node, present);
-    if (isLost || change?.kind !== 'destroys') return [];
+    // A directory is erased with EPHEMERAL.
+    if (isLost || present?.type === 'directory' || change?.kind !== 'destroys') return [];
     return {
       message: `${node.name} keeps the volume ${id}, which differs from the file (${change.reasons.join('; ')})`,
       hint: 'Run `ichor apply` first, which recreates the volume, or declare the volume as it is.',

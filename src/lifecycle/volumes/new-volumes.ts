@@ -56,7 +56,7 @@ export function planErasures(work: VolumeWork, needs: readonly VolumeNeed[]): Ob
 }
 
 /** A whole-disk volume has no label, so Talos fails it if several disks match, even blank ones. */
-function whyNotOneDisk({ observed }: VolumeWork, { volume }: VolumeNeed): string | undefined {
+export function whyNotOneDisk({ observed }: VolumeWork, { volume }: VolumeNeed): string | undefined {
   const paths = volume.type === 'disk' ? (matchingDisks(volume, observed) ?? []) : [];
   return paths.length > 1 ? `it takes a whole disk, and its selector matches ${paths.join(', ')}` : undefined;
 }

@@ -14,6 +14,7 @@ import {
 import { whyChangeMustWait } from '../../observe/facts/holds.ts';
 import { isConfigured } from '../../observe/facts/node-state.ts';
 import { nodeIn, valueOf, type NodeObservation, type ObservedVolume } from '../../observe/facts/observation.ts';
+import { pendingType } from '../../observe/facts/pending-volumes.ts';
 import { isLocked } from '../../observe/facts/volumes.ts';
 import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
 import { byRule } from '../../reference/rules/rules.ts';
@@ -32,6 +33,7 @@ import {
   unencryptedSystemVolumes,
 } from './encryption-keys.ts';
 import { formatArguments } from './formatted-disk.ts';
+import { keptFinding, oldVolumes, replacementArguments, type OldVolume } from './old-volumes.ts';
 import { ownerOf, planVolumeRecreation } from './recreate-volume.ts';
 import { applyVolumes } from './steps/apply-volumes.ts';
 import { volumeReady } from './steps/volume-ready.ts';
@@ -70,64 +72,103 @@ function planNewNodeVolumes(work: VolumeWork, declared: readonly DeclaredVolume[
 function planRunningNodeVolumes(work: VolumeWork, declared: readonly DeclaredVolume[]): readonly Finding[] {
   const { observed, node } = work;
   const talos = valueOf(observed.facts.talos) ?? node.talos;
-  const config = valueOf(observed.facts.config);
-  const later = (config?.differences ?? []).flatMap(({ document, awaitsUpgrade }) => (awaitsUpgrade ? document : []));
+  const differences = valueOf(observed.facts.config)?.differences ?? [];
+  const later = [
+    ...differences.flatMap(({ document, awaitsUpgrade }) => (awaitsUpgrade ? document : [])),
+    // The node has this type in its config already. `volume-type-pending` leaves the choice to the user.
+    ...declared.flatMap((volume) => (pendingType(observed, volume)?.to === volume.type ? volume.document : [])),
+  ];
   const due = declared.filter(({ document }) => !later.includes(document));
   const needs = volumeNeeds(ownerOf(work, talos), observed, due);
   const recreated = needs.filter(({ change }) => change?.kind === 'destroys');
-  const missing = needs.filter(({ present }) => present?.location === undefined);
+  const missing = needs.filter((need) => need.present?.location === undefined && !recreated.includes(need));
   const diskless = withoutDisk(work, missing);
   const ambiguous = planErasures(work, missing);
   const placeable = missing.filter((need) => !ambiguous.has(need));
   const postponed = [...placeVolumes(work, placeable).keys()];
-  const volumes = (config?.differences ?? []).filter(({ document }) => isVolumeDocument(document));
+  const volumes = differences.filter(({ document }) => isVolumeDocument(document));
   const foreign = foreignDocuments(volumes);
-  const withheldDocuments = [
-    ...foreign,
-    ...[...recreated, ...diskless.keys(), ...ambiguous.keys(), ...postponed].map(({ volume }) => volume.document),
-  ];
-  const isNotCreated = (document: string): boolean =>
-    needs.some(({ volume, present }) => volume.document === document && present?.location === undefined);
-  const wanted = work.draft.input.rendered.get(node.name)?.config ?? '';
-  const keys = keyRisks(observed, wanted).filter(
-    ({ document }) => !withheldDocuments.includes(document) && !isNotCreated(document),
+  const withheld = [...foreign, ...documentsOf([...recreated, ...diskless.keys(), ...ambiguous.keys(), ...postponed])];
+  const risks = riskyDocuments(work, needs, withheld);
+  const differing = [...new Set(volumes.map(({ document }) => document))];
+  const safe = except(differing, [...withheld, ...later, ...risks.documents]);
+  const old = oldVolumes(work, safe, needs);
+  const refused = [...diskless.keys(), ...ambiguous.keys()];
+  const sent = [...safe, ...documentsOf(recreated)];
+  const isAdding = needs.some(({ present }) => present?.phase !== 'ready');
+  // An old volume goes together with its successor, or else after the node's new volumes are ready.
+  const waiting = old.filter(({ successor }) => (successor === undefined ? isAdding : !sent.includes(successor)));
+  planDocuments(
+    work,
+    except(
+      safe,
+      waiting.map(({ document }) => document),
+    ),
+    { old },
   );
-  const unencrypted = unencryptedSystemVolumes(observed, wanted);
-  const keeps = [
-    ...withheldDocuments,
-    ...later,
-    ...keys.map(({ document }) => document),
-    // Talos may refuse an unencrypted volume at the next boot once its config asks for encryption.
-    ...unencrypted.map((id) => `VolumeConfig/${id}`),
-    // Withhold a changed selector for a whole-disk volume. Such a volume has no label, so Talos would format the newly matched disk.
-    ...needs.flatMap(({ volume, isOnOtherDisk }) => (isOnOtherDisk && volume.type === 'disk' ? volume.document : [])),
-  ];
-  const safe = [...new Set(volumes.map(({ document }) => document))].filter((document) => !keeps.includes(document));
-  if (safe.length > 0) planDocuments(work, safe);
   for (const need of recreated) planVolumeRecreation(work, need, { talos });
   // The recreated volumes may have left room for those that did not fit before.
   const lackingSpace = placeVolumes(work, postponed);
-  const rest = postponed
-    .filter((need) => !lackingSpace.has(need))
-    .map(({ volume }) => volume.document)
-    .filter((document) => volumes.some((difference) => difference.document === document));
-  if (rest.length > 0) planDocuments(work, rest);
-  const awaited = needs.filter(
-    (need) =>
-      !recreated.includes(need) && [diskless, ambiguous, lackingSpace].every((obstacles) => !obstacles.has(need)),
-  );
+  refused.push(...lackingSpace.keys());
+  const rest = documentsOf(except(postponed, refused)).filter((document) => differing.includes(document));
+  const replaced = waiting.filter(({ successor = '' }) => rest.includes(successor));
+  planDocuments(work, [...rest, ...replaced.map(({ document }) => document)], { old });
+  const locked = planWaits(work, except(needs, [...recreated, ...refused]), safe);
+  const kept = planRemovals(work, except(waiting, replaced), refused.length > 0);
   return [
-    ...planWaits(work, awaited, safe),
+    ...locked,
     ...[...diskless].map(([need, why]) => noDiskFinding(work, need, why)),
     ...[...ambiguous].map(([need, why]) => ambiguousDiskFinding(work, need, why)),
     ...[...lackingSpace].map(([need, why]) => noRoomFinding(work, need, why)),
-    ...keys.map((risk) => keyFinding(node, risk)),
-    ...unencryptedFindings(work, unencrypted, wanted),
-    ...needs.flatMap((need) => (recreated.includes(need) ? [] : otherDiskFindings(work, need))),
+    ...kept.map((one) => keptFinding(work, one)),
+    ...risks.findings,
+    ...except(needs, recreated).flatMap((need) => otherDiskFindings(work, need)),
     ...formatFindings(node, observed),
     ...growingVolumeFindings(work, needs),
-    ...undeclaredVolumeFindings(work, declared, foreign),
+    ...undeclaredVolumeFindings(work, declared, [...foreign, ...kept.map(({ document }) => document)]),
   ];
+}
+
+function except<T>(all: readonly T[], others: readonly T[]): readonly T[] {
+  return all.filter((one) => !others.includes(one));
+}
+
+function documentsOf(needs: readonly VolumeNeed[]): readonly string[] {
+  return needs.map(({ volume }) => volume.document);
+}
+
+/** Returns the volumes that stay. */
+function planRemovals(work: VolumeWork, old: readonly OldVolume[], isRefused: boolean): readonly OldVolume[] {
+  const removed = isRefused ? [] : old.filter(({ successor }) => successor === undefined);
+  planDocuments(
+    work,
+    removed.map(({ document }) => document),
+    { isLast: true },
+  );
+  return except(old, removed);
+}
+
+/** The documents that Talos would accept now, and that would break their volume at the next boot. */
+function riskyDocuments(
+  work: VolumeWork,
+  needs: readonly VolumeNeed[],
+  withheld: readonly string[],
+): { readonly documents: readonly string[]; readonly findings: readonly Finding[] } {
+  const { node, observed } = work;
+  const notCreated = documentsOf(needs.filter(({ present }) => present?.location === undefined));
+  const wanted = work.draft.input.rendered.get(node.name)?.config ?? '';
+  const keys = keyRisks(observed, wanted).filter(({ document }) => ![...withheld, ...notCreated].includes(document));
+  const unencrypted = unencryptedSystemVolumes(observed, wanted);
+  return {
+    documents: [
+      ...keys.map(({ document }) => document),
+      // Talos may refuse an unencrypted volume at the next boot once its config asks for encryption.
+      ...unencrypted.map((id) => `VolumeConfig/${id}`),
+      // Withhold a changed selector for a whole-disk volume. Such a volume has no label, so Talos would format the newly matched disk.
+      ...documentsOf(needs.filter(({ volume, isOnOtherDisk }) => isOnOtherDisk && volume.type === 'disk')),
+    ],
+    findings: [...keys.map((risk) => keyFinding(node, risk)), ...unencryptedFindings(work, unencrypted, wanted)],
+  };
 }
 
 /** Advises no wipe while the machine cannot make the key: it could not be installed again. */
@@ -151,7 +192,9 @@ function foreignDocuments(differences: readonly ConfigDifference[]): readonly st
 /** A locked volume is reported instead, unless its document is `sent`, which may supply the key. */
 function planWaits(work: VolumeWork, needs: readonly VolumeNeed[], sent: readonly string[]): readonly Finding[] {
   const locked: Finding[] = [];
-  for (const need of needs.filter((one) => !isReadyAsDeclared(one))) {
+  for (const need of needs.filter(
+    (one) => !isReadyAsDeclared(one) || (one.volume.kind === 'existing' && sent.includes(one.volume.document)),
+  )) {
     const { volume, present } = need;
     if (present !== undefined && isLocked(present) && !sent.includes(volume.document))
       locked.push(lockedFinding(work.node, present));
@@ -166,20 +209,36 @@ function isReadyAsDeclared({ volume, present, change }: VolumeNeed): boolean {
   return present.mountedAt !== undefined || volume.kind !== 'user' || volume.type === 'directory';
 }
 
-export function planDocuments(work: VolumeWork, documents: readonly string[]): void {
+export function planDocuments(
+  work: VolumeWork,
+  documents: readonly string[],
+  { old = [], isLast }: { readonly old?: readonly OldVolume[]; readonly isLast?: true } = {},
+): void {
+  if (documents.length === 0) return;
   const { draft, node, observed } = work;
+  const checks = isLast ? volumeReady.among(draft.steps).filter((step) => step.node === node.name) : [];
   const removed = (valueOf(observed.facts.config)?.differences ?? []).flatMap(({ document, path, change }) =>
     change === 'removed' && path === '' && documents.includes(document) ? document : [],
   );
   applyVolumes.add(draft, {
     node: node.name,
     ...(wasPlanned(draft, `apply-volumes/${node.name}`) && { item: 'rest' }),
-    args: { volumes: documents, ...(removed.length > 0 && { removed }), ...defaultsKeptOff(draft.input, observed) },
+    ...(isLast && { item: 'old' }),
+    args: {
+      volumes: documents,
+      ...(isLast && { isLast }),
+      ...replacementArguments(
+        work,
+        old.filter(({ document }) => documents.includes(document)),
+      ),
+      ...(removed.length > 0 && { removed }),
+      ...defaultsKeptOff(draft.input, observed),
+    },
     because: `the running config differs in ${documents.join(', ')}`,
     impact: 'live',
     preconditions: ['the node accepts the config in a dry run'],
     facts: factDigests(draft, observed, ['config', 'volumes']),
-    waitsFor: freeingSteps(work),
+    waitsFor: [...freeingSteps(work), ...checks.map(({ id }) => id)],
     waitingFor: `the config of ${node.name} to declare ${documents.join(', ')}`,
     estimateMs: ESTIMATES_MS.apply,
   });

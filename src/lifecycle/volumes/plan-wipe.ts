@@ -12,7 +12,7 @@ import type { Plan } from '../core/plan/plan.ts';
 import { makeRoom, ownerOf, planVolumeRecreation } from './recreate-volume.ts';
 import { volumeWork, type VolumeWork } from './volume-work.ts';
 import { planDocuments, planReady } from './plan-volumes.ts';
-import { volumeNeeds, volumeText } from './volume-needs.ts';
+import { formerTypeOf, volumeNeeds, volumeText } from './volume-needs.ts';
 import { planOf } from '../core/plan/finish-plan.ts';
 import { identify } from '../../observe/inventory/inventory.ts';
 
@@ -57,8 +57,9 @@ export function findWipeTarget(input: PlanInput, node: NodeSpec, name: string): 
 export function planWipe(input: PlanInput, target: WipeTarget, isEmpty: boolean): Plan {
   const draft = draftOf(input);
   const [need] = volumeNeeds(target.node, target.observed, target.declared === undefined ? [] : [target.declared]);
-  // Recreate even an empty volume if it is on the wrong disk, which moves it to the disk that its selector matches.
-  if (!isEmpty || need?.isOnOtherDisk === true) addSteps(volumeWork(draft, target.node, target.observed), target);
+  // Recreate even an empty volume if it has the wrong disk or type.
+  if (!isEmpty || need?.isOnOtherDisk === true || (need && formerTypeOf(need)) !== undefined)
+    addSteps(volumeWork(draft, target.node, target.observed), target);
   return planOf(draft);
 }
 
@@ -67,7 +68,8 @@ function addSteps(work: VolumeWork, { id, declared, present, observed, node }: W
   const volume = declared ?? undeclaredVolume(id);
   const differing = (valueOf(observed.facts.config)?.differences ?? []).map(({ document }) => document);
   const [need = { volume }] = volumeNeeds(ownerOf(work, talos), observed, [volume]);
-  if (present?.partition === undefined) {
+  const isRetyped = declared !== undefined && formerTypeOf(need) !== undefined;
+  if (present === undefined || (present.partition === undefined && !isRetyped)) {
     // The volume was never created, or an interrupted run has already dropped the partition.
     const why = present?.location === undefined ? makeRoom(work, need) : undefined;
     if (why !== undefined)

@@ -1,4 +1,5 @@
 /** Plans the step that recreates a volume, on request or because it cannot be changed in place. */
+import { optional } from '../../base/record.ts';
 import { resetDropsPartitions, type VolumeOwner } from '../../images/disks/volume-changes.ts';
 import { whyClusterNotReady } from '../../observe/facts/holds.ts';
 import type { NodeObservation, ObservedVolume } from '../../observe/facts/observation.ts';
@@ -7,8 +8,9 @@ import { defaultsKeptOff } from '../config/index.ts';
 import { factDigests, wasPlanned } from '../core/step/draft.ts';
 import { ESTIMATES_MS } from '../core/step/estimates.ts';
 import { diskSlotFindings } from './disk-slots.ts';
-import { relayoutNode, remakeVolume } from './steps/remake-volume.ts';
-import { matchingDisks, volumeArguments, volumeText, type VolumeNeed } from './volume-needs.ts';
+import { whyNotOneDisk } from './new-volumes.ts';
+import { relayoutNode, remakeVolume, type RemakeStep } from './steps/remake-volume.ts';
+import { formerTypeOf, matchingDisks, volumeArguments, volumeText, type VolumeNeed } from './volume-needs.ts';
 import { planDiskErasure } from './used-disk.ts';
 import { freeingSteps, type VolumeWork } from './volume-work.ts';
 
@@ -59,7 +61,7 @@ export function planVolumeRecreation(work: VolumeWork, need: VolumeNeed, { talos
       procedure: noRoom === undefined ? change.procedure.map((line) => fillPlaceholders(line, observed, present)) : [],
       role: node.role,
       ...(wipes === undefined || present.partition === undefined ? {} : { partition: present.partition }),
-      ...(wipes === 'left' ? { isLeft: true } : {}),
+      ...(wipes === 'left' ? { isLeft: true } : typeChangeArguments(work, need)),
       ...(isNode ? {} : { keepsNode: true }),
       ...(need.isOnOtherDisk && wipes !== 'left' && { movesTo: matchingDisks(volume, observed)?.join(' or ') }),
       ...(blocked === undefined ? {} : { blockedBy: blocked }),
@@ -83,9 +85,32 @@ export function planVolumeRecreation(work: VolumeWork, need: VolumeNeed, { talos
 export function makeRoom(work: VolumeWork, need: VolumeNeed, { mayErase = true } = {}): string | undefined {
   return (
     whyWrongSlot(work, need.volume.id) ??
+    whyNoTarget(work, need) ??
     (mayErase ? planDiskErasure(work, need) : undefined) ??
     work.space.whyNoRoom(need)
   );
+}
+
+/** A volume that changes its type has no old place to fall back on. */
+function whyNoTarget(work: VolumeWork, need: VolumeNeed): string | undefined {
+  if (formerTypeOf(need) === undefined) return undefined;
+  return matchingDisks(need.volume, work.observed)?.length === 0
+    ? 'its selector matches no disk'
+    : whyNotOneDisk(work, need);
+}
+
+function typeChangeArguments(
+  { observed }: VolumeWork,
+  need: VolumeNeed,
+): Pick<RemakeStep['args'], 'formerType' | 'movesTo' | 'wipesDisk'> {
+  const formerType = formerTypeOf(need);
+  if (formerType === undefined) return {};
+  const takesOwnDisk = formerType === 'partition' && need.volume.type === 'disk' && need.disk === need.present?.disk;
+  return {
+    formerType,
+    ...optional('movesTo', matchingDisks(need.volume, observed)?.join(' or ')),
+    ...((formerType === 'disk' || takesOwnDisk) && { wipesDisk: true }),
+  };
 }
 
 function whyWrongSlot({ node, observed }: VolumeWork, id: string): string | undefined {
@@ -95,10 +120,12 @@ function whyWrongSlot({ node, observed }: VolumeWork, id: string): string | unde
 /** Why the user must recreate the volume manually; undefined if `apply` can do it. */
 function whyByHand(
   work: VolumeWork,
-  { volume }: VolumeNeed,
+  need: VolumeNeed,
   { talos, wipes }: { readonly talos: string; readonly wipes: RecreateOptions['wipes'] },
 ): string | undefined {
-  if (volume.type === 'disk') return 'it uses a whole disk, which must be wiped by hand';
+  const { volume } = need;
+  if (volume.type === 'disk' && formerTypeOf(need) === undefined)
+    return 'it uses a whole disk, which must be wiped by hand';
   if (volume.kind !== 'system') return undefined;
   if (!resetDropsPartitions(talos) && wipes !== undefined)
     return `a reset by Talos ${talos} keeps the partition, so Ichor could not verify the wipe`;

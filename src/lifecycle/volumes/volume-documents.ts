@@ -35,13 +35,15 @@ export async function sendVolumeDocuments(
   await sendConfig(node, config, 'no-reboot');
 }
 
-/** Removes the document, which makes Talos unmount the volume but keep its partition. */
-export async function removeVolumeDocument(node: OpenNode, document: string): Promise<void> {
-  const running = readDocuments(await readRunningConfig(node));
+/** Removes the document, which makes Talos unmount the volume but keep its partition. Returns the config that had the document. */
+export async function removeVolumeDocument(node: OpenNode, document: string): Promise<string | undefined> {
+  const before = await readRunningConfig(node);
+  const running = readDocuments(before);
   const kept = running.filter(({ name }) => name !== document);
-  if (kept.length === running.length) return;
+  if (kept.length === running.length) return undefined;
   await refuseIfOthersStaged(node);
   await sendConfig(node, writeDocuments(kept), 'no-reboot');
+  return before;
 }
 
 /** True while the node does not run the documents that `sendVolumeDocuments` would send. */

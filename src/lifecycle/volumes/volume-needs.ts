@@ -10,6 +10,7 @@ import {
 } from '../../images/disks/volume-changes.ts';
 import type { DeclaredVolume } from '../../images/disks/volume-documents.ts';
 import { valueOf, type NodeObservation, type ObservedVolume } from '../../observe/facts/observation.ts';
+import { storedType } from '../../observe/facts/volumes.ts';
 import type { Step } from '../core/step/step.ts';
 
 export interface VolumeNeed {
@@ -45,6 +46,12 @@ export function volumeNeeds(
   });
 }
 
+/** The type that the volume has now, if the file declares another. */
+export function formerTypeOf({ volume, present }: VolumeNeed): DeclaredVolume['type'] | undefined {
+  const type = present && storedType(present);
+  return type === volume.type ? undefined : type;
+}
+
 /** The volumes that are no longer declared but still have data on disk. */
 export function undeclaredVolumes(
   observed: NodeObservation,
@@ -55,7 +62,8 @@ export function undeclaredVolumes(
 }
 
 /** Describes a volume: `u-data on /dev/nvme0n1 with 500.0 GB (465.7 GiB)` */
-export function volumeText({ id, disk, sizeBytes }: ObservedVolume): string {
+export function volumeText({ id, type, disk, sizeBytes }: ObservedVolume): string {
+  if (type === 'directory') return `the directory ${id}`;
   return `${id}${disk === undefined ? '' : ` on ${disk}`}${sizeBytes === undefined ? '' : ` with ${decimalAndBinarySize(BigInt(sizeBytes))}`}`;
 }
 
@@ -63,6 +71,8 @@ export function volumeText({ id, disk, sizeBytes }: ObservedVolume): string {
 export type VolumeArguments = {
   volume: string;
   document: string;
+  /** Only for a user volume. */
+  type?: DeclaredVolume['type'];
   grow: boolean;
   encrypted: boolean;
   mounts: boolean;
@@ -79,6 +89,7 @@ export function volumeArguments({ volume, disk }: VolumeNeed): VolumeArguments {
   return {
     volume: volume.id,
     document: volume.document,
+    ...(volume.kind === 'user' && { type: volume.type }),
     grow: volume.grow,
     encrypted: volume.isEncrypted,
     mounts: volume.kind === 'user' || volume.kind === 'existing',
@@ -93,6 +104,7 @@ export function wantedIn({ args }: Step<VolumeArguments>): WantedVolume {
   const { volume, minSizeBytes, maxSizeBytes, filesystem } = args;
   return {
     id: volume,
+    type: args.type,
     grow: args.grow,
     isEncrypted: args.encrypted,
     ...(typeof minSizeBytes === 'number' ? { minSizeBytes: BigInt(minSizeBytes) } : {}),
@@ -112,7 +124,8 @@ export function whyNotAsDeclared(
 
 function requiredChange(present: ObservedVolume, wanted: WantedVolume, node: VolumeOwner): VolumeChange | undefined {
   // A volume that has no partition yet can still be created as declared.
-  if (present.sizeBytes === undefined || present.disk === undefined) return undefined;
+  const isRetyped = (storedType(present) ?? wanted.type) !== wanted.type;
+  if (!isRetyped && (present.sizeBytes === undefined || present.disk === undefined)) return undefined;
   return planVolumeChanges([toPresentVolume(present)], [wanted], node)[0];
 }
 
@@ -144,6 +157,7 @@ export function matchingDisks(
 function toWantedVolume(volume: DeclaredVolume): WantedVolume {
   return {
     id: volume.id,
+    type: volume.type,
     grow: volume.grow,
     isEncrypted: volume.isEncrypted,
     ...(volume.minSizeBytes === undefined ? {} : { minSizeBytes: volume.minSizeBytes }),
@@ -155,6 +169,7 @@ function toWantedVolume(volume: DeclaredVolume): WantedVolume {
 function toPresentVolume(volume: ObservedVolume): PresentVolume {
   return {
     id: volume.id,
+    type: storedType(volume),
     sizeBytes: volume.sizeBytes ? BigInt(volume.sizeBytes) : undefined,
     isEncrypted: volume.isEncrypted,
     ...(volume.filesystem === undefined ? {} : { filesystem: volume.filesystem }),

@@ -1,6 +1,7 @@
 /** A machine's volumes: their state in its volume manager, where they are mounted, and partitions of volumes that are not declared. */
 import { optional } from '../../base/record.ts';
 import { LOCKED_VOLUME } from '../../catalog/locked-volume.ts';
+import type { DeclaredVolume } from '../../images/disks/volume-documents.ts';
 import type { CallOptions, TalosNodeSession } from '../../talos-api/port.ts';
 import { diskKind } from '../../talos-api/resources/disks.ts';
 import { readAll } from '../../talos-api/resources/kind.ts';
@@ -39,15 +40,19 @@ interface Table extends PartitionTable {
 
 function volumeOf(status: VolumeStatus, table: Table): ObservedVolume {
   // Talos may omit a failed volume's location although its partition exists.
-  const own = table.partitions.find(({ partitionLabel }) => partitionLabel === status.id);
+  const own = table.partitions.find(
+    ({ partitionLabel, devPath }) => partitionLabel === status.id && ['', devPath].includes(status.location),
+  );
   const location = status.location || own?.devPath || undefined;
   const isWholeDisk = status.type === 'disk' || table.diskSizes.has(location ?? '');
   const disk = status.parentLocation || own?.parentDevPath || (isWholeDisk ? location : undefined);
+  const isDirectory =
+    status.id.startsWith('u-') && status.phase === 'ready' && status.location === '' && status.sizeBytes === 0;
   const content = table.partitions.find(({ devPath }) => devPath === location)?.content;
   return {
     id: status.id,
     phase: status.phase,
-    type: status.type || 'partition',
+    type: isDirectory ? 'directory' : status.type || 'partition',
     ...optional('isEncrypted', location !== undefined && readEncryption(status, content)),
     ...(status.failedKeySyncs.length > 0 && { lacksKeys: true }),
     ...nonEmptyField('error', status.errorMessage),
@@ -60,6 +65,20 @@ function volumeOf(status: VolumeStatus, table: Table): ObservedVolume {
     ...nonEmptyField('mountedAt', table.mountedAt.get(status.id)),
     ...freeSpaceFields({ location, disk }, table),
   };
+}
+
+/**
+ * The form in which a user volume holds its data now; undefined if it holds none. Talos keeps the first `type` of a volume that was changed
+ * before it became ready, so its place decides.
+ */
+export function storedType(volume: ObservedVolume): DeclaredVolume['type'] | undefined {
+  const { id, phase, type, location, disk } = volume;
+  if (!id.startsWith('u-')) return undefined;
+  if (type === 'directory') return 'directory';
+  if (location === undefined) return undefined;
+  if (location !== disk) return 'partition';
+  // Talos also locates a whole-disk volume on a disk with other data, and then fails it.
+  return phase === 'ready' || isLocked(volume) ? 'disk' : undefined;
 }
 
 /** True if Talos has found an encrypted volume and cannot open it. Its data is intact. */

@@ -1,5 +1,6 @@
 /** Rules about the state of the machines, the running cluster and this computer. They apply regardless of the planned operation. */
 import type { RuleEntries } from './rule-entry.ts';
+import { RUNNING_VOLUME_RULES } from './running-volumes.ts';
 
 export const MACHINE_RULES = {
   'address-of-a-member': [
@@ -339,24 +340,6 @@ export const MACHINE_RULES = {
     'Check `proxmox.url`, the token and the certificate.',
     'in-plan',
   ],
-  'volume-below-xfs': ['notice', 'A volume will be smaller than XFS supports.', 'Give it more room.'],
-  'volume-disk-slot': [
-    'error or warning',
-    'A volume names a Proxmox data disk whose slot does not match its position in `proxmox.disks`.',
-    'Restore the order of the list, or select the disk by its link.',
-    'in-plan',
-  ],
-  'volume-on-other-disk': [
-    'warning',
-    'A volume is on a disk that its `disk` selector does not match. Ichor does not move the volume.',
-    'Correct `disk`, or recreate the volume with `ichor wipe`.',
-    'in-plan',
-  ],
-  'volume-not-encrypted': [
-    'error',
-    'The cluster file enables encryption for a system volume, such as STATE, that already exists unencrypted.',
-    'Run `ichor rebuild --node`. Back up, reset and restore the only control plane instead.',
-  ],
   'other-next-boot': [
     'warning',
     "A node's next boot starts another image than the one that it runs, for example after a choice in the boot menu. With GRUB, also if Ichor cannot tell.",
@@ -369,28 +352,5 @@ export const MACHINE_RULES = {
     'Run `ichor apply`, or drop the image with `ichor rollback`.',
     'in-plan',
   ],
-  'volume-disk-ambiguous': [
-    'error or warning',
-    "Several disks match a volume's `disk`. This is an error if one of them holds other data or is a workload's volume, or the volume takes a whole disk.",
-    'Use the selector that `ichor discover` shows for the disk.',
-    'in-plan',
-  ],
-  'volume-disk-foreign': [
-    'error',
-    "A volume's disk holds other data, and Talos does not overwrite it.",
-    'Wipe the disk if you do not need the data.',
-  ],
-  'volume-disk-missing': ['error', "No disk of the machine matches a volume's `disk`.", 'Correct the selector.'],
-  'volume-locked': [
-    'error',
-    'Talos cannot open an encrypted volume. Ichor plans nothing for it.',
-    'Make its key available: the KMS, the TPM state, or the key in the config.',
-  ],
-  'volume-left': [
-    'notice',
-    'A volume is no longer in the cluster file, but its partition and data remain.',
-    '`ichor wipe` frees the space.',
-  ],
-  'volume-sizes-inverted': ['error', "A volume's minimum size is above its maximum on this disk.", 'Correct one.'],
-  'volume-without-room': ['error', 'The disk has no room for a new volume.', 'Make it smaller, or use another disk.'],
+  ...RUNNING_VOLUME_RULES,
 } as const satisfies RuleEntries;

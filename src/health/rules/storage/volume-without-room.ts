@@ -1,5 +1,5 @@
 import type { Rule } from '../../rule.ts';
-import { inVolumes } from '../../search.ts';
+import { inFindings, inVolumes } from '../../search.ts';
 import { inspect } from '../../remedy.ts';
 
 export const volumeWithoutRoom: Rule = {
@@ -15,10 +15,14 @@ export const volumeWithoutRoom: Rule = {
     ' names old data that is in the way, with the consent that erases it. Otherwise make the volumes of that disk smaller, or use another disk.',
   ],
   texts: { talos: ['have not enough space'] },
-  find: (evidence, matches) =>
-    inVolumes(evidence, matches).map((detection) => {
+  find(evidence, matches) {
+    const failed = inVolumes(evidence, matches).map((detection) => {
       const disks = evidence.nodes.find(({ name }) => name === detection.node)?.facts.disks ?? [];
       const foreign = disks.flatMap((disk) => disk.foreign ?? []).map((text) => `the node has ${text}`);
       return { ...detection, evidence: [...detection.evidence, ...foreign] };
-    }),
+    });
+    // Talos knows nothing of a volume that the plan refuses.
+    const refused = inFindings('volume-without-room')(evidence, matches);
+    return [...failed, ...refused.filter(({ node }) => !failed.some((one) => one.node === node))];
+  },
 };

@@ -9,7 +9,7 @@ import type { Finding } from '../../../spec/finding.ts';
 import { openNode } from '../step/change-node.ts';
 import type { StepTools } from '../step/step-context.ts';
 import type { Step } from '../step/step.ts';
-import { wipedClaimFindings, wipedFolderFindings } from './lost-claims.ts';
+import { unmountedDataFindings, wipedClaimFindings, wipedFolderFindings, type Unmounting } from './lost-claims.ts';
 
 type Access = Pick<StepTools, 'reach'> & { readonly signal: AbortSignal };
 
@@ -17,14 +17,17 @@ type Access = Pick<StepTools, 'reach'> & { readonly signal: AbortSignal };
 const PARENTS = ['/var', '/var/lib', '/var/mnt', '/opt'];
 
 export async function wipedDataWithoutApi(
-  steps: readonly Step[],
+  { wiping: steps, unmounting }: { readonly wiping: readonly Step[]; readonly unmounting: readonly Unmounting[] },
   observation: Observation,
   access: Access,
 ): Promise<readonly Finding[]> {
-  if (steps.length === 0) return [];
+  if (steps.length + unmounting.length === 0) return [];
   const load = await readStoredLoad(observation, access);
   if (load !== undefined)
-    return steps.flatMap((step, index) => wipedClaimFindings(step, load, observation, steps.slice(0, index)));
+    return [
+      ...steps.flatMap((step, index) => wipedClaimFindings(step, load, observation, steps.slice(0, index))),
+      ...unmounting.flatMap((one) => unmountedDataFindings(one, load, observation)),
+    ];
   const findings = steps.map(async (step) =>
     wipedFolderFindings(step, await readFolders(step.node ?? '', access), observation),
   );

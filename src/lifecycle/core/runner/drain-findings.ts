@@ -35,7 +35,7 @@ import { sends, traitsOf } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
 import { readAddonWorkloads } from './addon-workloads.ts';
 import { wipedDataWithoutApi } from './data-without-api.ts';
-import { lostDataFindings } from './lost-claims.ts';
+import { lostDataFindings, unmountedDataFindings, unmountingsIn } from './lost-claims.ts';
 
 const WITHOUT_API: Finding = {
   severity: 'warning',
@@ -43,7 +43,7 @@ const WITHOUT_API: Finding = {
   message: 'the Kubernetes API does not answer: no pod is evicted',
 };
 
-/** Returns the plan unchanged if it disrupts no node and wipes nothing. */
+/** Returns the plan unchanged if it disrupts no node, and wipes or unmounts nothing. */
 export async function withDrainFindings(
   tools: Pick<StepTools, 'kubernetes' | 'confirmed' | 'reach'>,
   { observation, plan }: { readonly observation: Observation; readonly plan: Plan },
@@ -54,10 +54,11 @@ export async function withDrainFindings(
   ];
   const wiping = plan.steps.filter((step) => traitsOf(step).wipes !== undefined || traitsOf(step).erasesEphemeral);
   const deleting = plan.steps.filter((step) => traitsOf(step).deletesNode !== undefined);
+  const unmounting = unmountingsIn(plan);
   const session = tools.kubernetes?.();
-  if (nodes.length + wiping.length + deleting.length === 0) return plan;
+  if (nodes.length + wiping.length + deleting.length + unmounting.length === 0) return plan;
   const withoutApi = async (why: readonly Finding[]): Promise<Plan> => {
-    const wiped = await wipedDataWithoutApi(wiping, observation, { reach: tools.reach, signal });
+    const wiped = await wipedDataWithoutApi({ wiping, unmounting }, observation, { reach: tools.reach, signal });
     return { ...plan, findings: [...plan.findings, ...why, ...wiped] };
   };
   if (session === undefined) return withoutApi(wiping.some((step) => traitsOf(step).resetsNode) ? [WITHOUT_API] : []);
@@ -86,7 +87,6 @@ export async function withDrainFindings(
   const takesDown = nodes.length > 0 || wiping.some((step) => traitsOf(step).takesVolumeDown);
   const isGated = takesDown && hasOtherNodes(observation);
   const storage = isGated ? await storageFindings(session.objects, tools.confirmed, signal) : [];
-  const lost = lostDataFindings({ wiping, deleting }, load, observation);
   return {
     ...plan,
     steps: plan.steps.map((step) => markIfUndrained(step, uncordoned.observation)),
@@ -96,7 +96,8 @@ export async function withDrainFindings(
       ...(nodes.length === 0 ? [] : restoredBudgetFindings(observation, without)),
       ...storage,
       ...findings,
-      ...lost,
+      ...lostDataFindings({ wiping, deleting }, load, observation),
+      ...unmounting.flatMap((one) => unmountedDataFindings(one, load, observation)),
     ],
   };
 }

@@ -1,6 +1,7 @@
-/** Finds the claims, host folders and Longhorn replicas whose data a step destroys, by matching Talos' volumes and disks to their paths. */
+/** Finds the claims, host folders and Longhorn replicas whose data a step destroys or unmounts, by matching Talos' volumes and disks to their paths. */
 import { optional } from '../../../base/record.ts';
 import { shellWord } from '../../../base/shell-word.ts';
+import { mountPathOf } from '../../../images/disks/volume-documents.ts';
 import type { ReplicaPlace } from '../../../kubernetes/drain/longhorn.ts';
 import { podName } from '../../../kubernetes/drain/pods.ts';
 import { claimsOn, type ClusterLoad } from '../../../kubernetes/drain/preview.ts';
@@ -14,6 +15,7 @@ import {
 } from '../../../observe/facts/observation.ts';
 import { byRule } from '../../../reference/rules/rules.ts';
 import type { Finding } from '../../../spec/finding.ts';
+import type { Plan } from '../plan/plan.ts';
 import { traitsOf } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
 
@@ -26,7 +28,10 @@ export function lostDataFindings(
   const wiped = wiping.flatMap((step, index) => {
     const isDeleted = deleting.some(({ node }) => node === step.node);
     return isDeleted
-      ? [...wipedHostPathFindings(step, load, observation), ...replicaPlaceFindings(step, load, observation)]
+      ? [
+          ...hostPathFindings(wipeOf(step, observation), load, observation),
+          ...replicaPlaceFindings(step, load, observation),
+        ]
       : wipedClaimFindings(step, load, observation, wiping.slice(0, index));
   });
   return [...wiped, ...deleting.flatMap((step) => deletedNodeClaimFindings(step, load, observation))];
@@ -62,21 +67,12 @@ export function wipedClaimFindings(
 ): readonly Finding[] {
   const name = step.node ?? '';
   const node = nodeObjectName(name, observation);
-  const isWiped = wipedPathMatcher(step, nodeIn(observation, name)?.facts);
-  const pathOf = (claim: string): string => load.claimPaths?.get(claim) ?? '';
-  const claims = claimsOn(node, load);
-  const wiped = claims.filter((claim) => pathOf(claim) !== '' && isWiped(pathOf(claim)));
   // A CSI driver does not report a volume's path.
-  const unknown = claims.filter((claim) => pathOf(claim) === '');
+  const unknown = claimsOn(node, load).filter((claim) => !load.claimPaths?.get(claim));
   const gone = earlier.filter(endsReplication).map((one) => wipedReplicaMatcher(one, observation));
   const warn = volumeWarningFactory(name, name);
   return [
-    ...wipedHostPathFindings(step, load, observation),
-    ...warn(
-      'the data of these claims is wiped',
-      describeClaims(wiped, load),
-      `The claims stay bound. ${copyHint(name, wiped.map(pathOf), observation)}`,
-    ),
+    ...dataFindings(wipeOf(step, observation), load, observation),
     ...warn(
       'the data of these claims is on one of its disks, and may be wiped',
       describeClaims(unknown, load),
@@ -84,6 +80,67 @@ export function wipedClaimFindings(
     ),
     ...replicaPlaceFindings(step, load, observation),
     ...warn(LAST_REPLICA, lastReplicas(load, wipedReplicaMatcher(step, observation), gone), MORE_REPLICAS),
+  ];
+}
+
+/** Volumes that pods lose, although their data stays on the disk. */
+export interface Unmounting {
+  readonly node: string;
+  readonly volumes: readonly string[];
+  readonly fate: string;
+}
+
+export function unmountingsIn({ steps, findings }: Plan): readonly Unmounting[] {
+  const removed = steps.flatMap((step) => {
+    const { unmounts: volumes = [] } = traitsOf(step);
+    return volumes.length === 0 ? [] : { node: step.node ?? '', volumes, fate: 'is unmounted' };
+  });
+  const pending = findings
+    .filter(({ rule }) => rule === 'volume-type-pending')
+    .map(({ node = '', subject = '' }) => ({ node, volumes: [subject], fate: 'is hidden at the next boot' }));
+  return [...removed, ...pending];
+}
+
+export function unmountedDataFindings(
+  { node: name, volumes, fate }: Unmounting,
+  load: ClusterLoad,
+  observation: Observation,
+): readonly Finding[] {
+  const node = nodeObjectName(name, observation);
+  const isLost = pathMatcher({ volumes, disks: [] }, nodeIn(observation, name)?.facts);
+  const replicas = lastReplicas(load, (replica) => replica.node === node && isLost(replica.path));
+  return [
+    ...dataFindings({ name, isLost, fate }, load, observation),
+    ...volumeWarningFactory(name, name)(LAST_REPLICA, replicas, MORE_REPLICAS),
+  ];
+}
+
+interface Loss {
+  /** The node's name in the cluster file. */
+  readonly name: string;
+  readonly isLost: (path: string) => boolean;
+  /** Follows "the data": `is wiped`. */
+  readonly fate: string;
+}
+
+function wipeOf(step: Step, observation: Observation): Loss {
+  const name = step.node ?? '';
+  return { name, isLost: wipedPathMatcher(step, nodeIn(observation, name)?.facts), fate: 'is wiped' };
+}
+
+function dataFindings(loss: Loss, load: ClusterLoad, observation: Observation): readonly Finding[] {
+  const { name, isLost, fate } = loss;
+  const pathOf = (claim: string): string => load.claimPaths?.get(claim) ?? '';
+  const lost = claimsOn(nodeObjectName(name, observation), load).filter(
+    (claim) => pathOf(claim) !== '' && isLost(pathOf(claim)),
+  );
+  return [
+    ...hostPathFindings(loss, load, observation),
+    ...volumeWarningFactory(name, name)(
+      `the data of these claims ${fate}`,
+      describeClaims(lost, load),
+      `The claims stay bound. ${copyHint(name, lost.map(pathOf), observation)}`,
+    ),
   ];
 }
 
@@ -128,15 +185,16 @@ function endsReplication(step: Step): boolean {
   return givesUpQuorum === true || erasesEphemeral === true;
 }
 
-/** Reports the host folders that the step wipes, with the pods that use them directly or through a volume that is bound to no node. */
-function wipedHostPathFindings(step: Step, load: ClusterLoad, observation: Observation): readonly Finding[] {
-  const name = step.node ?? '';
-  const node = nodeObjectName(name, observation);
-  const isWiped = wipedPathMatcher(step, nodeIn(observation, name)?.facts);
-  const users = hostPathUsers(node, load, isWiped);
+/** Reports the host folders that are lost, with the pods that use them directly or through a volume that is bound to no node. */
+function hostPathFindings(
+  { name, isLost, fate }: Loss,
+  load: ClusterLoad,
+  observation: Observation,
+): readonly Finding[] {
+  const users = hostPathUsers(nodeObjectName(name, observation), load, isLost);
   const named = [...users].map(([path, pods]) => `${path} (of ${[...pods].join(', ')})`);
   return volumeWarningFactory(name, name)(
-    'the data in these folders is wiped',
+    `the data in these folders ${fate}`,
     named.toSorted(),
     copyHint(name, [...users.keys()], observation),
   );
@@ -246,7 +304,12 @@ function pathMatcher(
   const devices = ((facts && valueOf(facts.disks)) ?? [])
     .filter(({ devPath }) => disks.includes(devPath))
     .flatMap(({ devPath, symlinks = [] }) => [devPath, ...symlinks]);
+  // A directory is lost both by its own id and with EPHEMERAL, and an external volume has no disk.
+  const mounts = volumes
+    .filter(({ id, phase }) => ids.includes(id) && phase === 'ready')
+    .flatMap(({ id }) => mountPathOf(id) ?? []);
   return (path) => {
+    if (mounts.some((mount) => `${path}/`.startsWith(`${mount}/`))) return true;
     // A disk, or a partition of it: sdb1, nvme0n1p1, …-part1.
     const isOn = (device: string): boolean =>
       path.startsWith(device) &&
@@ -266,7 +329,8 @@ function volumeAt(path: string, volumes: readonly ObservedVolume[]): ObservedVol
     return volumes.find(({ id, location }) => path === location || path === `/dev/disk/by-partlabel/${id}`);
   const [nearest] = volumes
     .filter(
-      ({ disk, mountedAt }) => disk !== undefined && mountedAt !== undefined && `${path}/`.startsWith(`${mountedAt}/`),
+      ({ type, disk, mountedAt }) =>
+        type !== 'directory' && disk !== undefined && mountedAt !== undefined && `${path}/`.startsWith(`${mountedAt}/`),
     )
     .toSorted((one, other) => (other.mountedAt?.length ?? 0) - (one.mountedAt?.length ?? 0));
   return nearest ?? volumes.find(({ id }) => id === 'EPHEMERAL');

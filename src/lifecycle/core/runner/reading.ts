@@ -23,6 +23,7 @@ import {
   type InvariantInput,
   type Violation,
 } from '../plan/invariants.ts';
+import { withPendingVolumes } from '../plan/pending-volumes.ts';
 import type { Plan } from '../plan/plan.ts';
 import { publishConsents } from '../plan/pulled-images.ts';
 import { coverSystemDisks } from '../plan/system-disks.ts';
@@ -64,7 +65,7 @@ export async function readOperation<Facts>(
   // Only operations that apply the file stop for its warnings. A restore, rollback or shutdown must work in an emergency.
   const canStop = operation.converges === true;
   const mayRefuse = canStop && !isForDrift;
-  const whole = withConsequences(reviewed, input, { canStop });
+  const whole = withConsequences(withPendingVolumes(reviewed, input, canStop), input, { canStop });
   const allowed = operation.isUnattended ? unattendedSubplan(whole, input) : whole;
   const asked = mayRefuse ? await withObstacles(deps.tools, { plan: allowed, observation }, signal) : allowed;
   const complete = withConsents(withPrecautions(asked, input, deps.tools.probes), input, deps.consents);

@@ -69,6 +69,10 @@ export interface Traits {
   readonly revertsUpgrade?: boolean;
   /** The volumes and disks that lose their data. */
   readonly wipes?: { readonly volumes: Texts; readonly disks: Texts };
+  /** The volumes that pods can no longer use, although their data stays. */
+  readonly unmounts?: Texts;
+  /** The step sends its config after the node's other steps, since it may wait for them. */
+  readonly sendsLast?: boolean;
   /** The step erases EPHEMERAL, although it does not list what it `wipes`. */
   readonly erasesEphemeral?: boolean;
   /** The digests of the settings that the step sends to the node. */

@@ -16,7 +16,7 @@ import { applyVolumes } from './apply-volumes.ts';
 function differsIn(...documents: readonly string[]): Facts {
   const differences = documents.map((document) => ({ document, path: 'provisioning', change: 'changed' }) as const);
   const config: ConfigObservation = { digest: 'a', wantedDigest: 'b', differences };
-  return { config: read(config, 'test') };
+  return { config: read(config, 'test'), volumes: read([], 'test') };
 }
 
 const ARGS = { volumes: ['UserVolumeConfig/data'] };
@@ -38,6 +38,14 @@ testJudge(applyVolumes, ARGS, [
 ]);
 
 testJudge(applyVolumes, { ...ARGS, removed: ARGS.volumes }, [
+  [
+    'Talos still has a removed volume',
+    seen(
+      secure('cp-1', { ...differsIn(), volumes: read([{ id: 'u-data', phase: 'ready', type: 'directory' }], 'test') }),
+    ),
+    'pending',
+    'to be unmounted',
+  ],
   ['a removed volume is gone', seen(secure('cp-1', differsIn())), 'done', 'no longer declares UserVolumeConfig/data'],
 ]);
 

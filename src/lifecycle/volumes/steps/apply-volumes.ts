@@ -1,8 +1,13 @@
 /**
  * Sends a running node its volume documents and nothing else, without a reboot. Talos creates new volumes at once, and applies changed size
- * limits at the next boot.
+ * limits at the next boot. A removal is done once Talos has closed the volume; `volume-ready` checks the others.
  */
-import { changeNode } from '../../core/step/change-node.ts';
+import { volumeIdOf } from '../../../images/disks/volume-documents.ts';
+import { changeNode, type OpenNode } from '../../core/step/change-node.ts';
+import type { StepContext } from '../../core/step/step-context.ts';
+import type { Traits } from '../../core/step/traits.ts';
+import { IN_USE, releaseVolume } from '../release-volume.ts';
+import type { ReplacementArguments } from '../old-volumes.ts';
 import { sendVolumeDocuments, differsIn, type VolumeDocuments } from '../volume-documents.ts';
 import { nodeIn, valueOf, type Observation } from '../../../observe/facts/observation.ts';
 import type { Outcome } from '../../core/step/outcome.ts';
@@ -10,25 +15,57 @@ import { defineStep, done, due, GO, pending, wait, type Admission, type Judgemen
 import type { NodeStep, Texts } from '../../core/step/step.ts';
 
 /** `volumes` holds document names, and `removed` the subset that the file no longer has. `without` lists new-cluster defaults to omit. */
-type VolumesStep = NodeStep<{ volumes: Texts; removed?: Texts; without?: Texts }>;
+type VolumesStep = NodeStep<
+  {
+    volumes: Texts;
+    removed?: Texts;
+    without?: Texts;
+    /** The step only removes volumes, once the node's new ones are ready. */
+    isLast?: true;
+  } & ReplacementArguments
+>;
 
 export const applyVolumes = defineStep<VolumesStep>({
   kind: 'apply-volumes',
   scope: 'node',
-  reads: ['stage', 'config'],
+  reads: ['stage', 'config', 'volumes'],
   sendsConfig: 'volumes',
   settles: (step, { document }) => step.args.volumes.includes(document),
   deadlineMs: 3 * 60_000,
-  traits: () => ({ isRoutine: true, mayBreakAddons: true, makesVolumes: true }),
+  traits,
   outcome,
   describe: (step) =>
     `configure the volumes of ${step.node}: ${phrases(step, String, (names) => `remove ${names}`).join('; ')}`,
   judge,
   action: {
     admit,
-    run: (step, context) => changeNode(step, context, (node) => sendVolumeDocuments(node, context, documentsOf(step))),
+    run: (step, context) => changeNode(step, context, (node) => send(step, context, node)),
   },
 });
+
+function traits({
+  args: { removed = [], replaced = [], adopted = [], destroys, confirm, isLast },
+}: VolumesStep): Traits {
+  return {
+    isRoutine: true,
+    mayBreakAddons: true,
+    makesVolumes: true,
+    unmounts: dataVolumeIds([...removed, ...replaced].filter((document) => !adopted.includes(document))),
+    sendsLast: isLast === true,
+    destroys: destroys && confirm && { destroys, confirm },
+  };
+}
+
+/** A system volume exists with or without its document. */
+function dataVolumeIds(documents: Texts): Texts {
+  return documents.flatMap((document) => (document.startsWith('VolumeConfig/') ? [] : (volumeIdOf(document) ?? [])));
+}
+
+async function send(step: VolumesStep, context: StepContext, node: OpenNode): Promise<void> {
+  for (const document of step.args.replaced ?? [])
+    await releaseVolume(node, context.clock, { id: volumeIdOf(document) ?? '', document });
+  await sendVolumeDocuments(node, context, documentsOf(step));
+}
 
 function outcome({ args: { volumes, removed = [] } }: VolumesStep): Outcome {
   const nameOf = (document: string): string => document.replace(/^.*\//, 'volume ');
@@ -47,9 +84,13 @@ function outcome({ args: { volumes, removed = [] } }: VolumesStep): Outcome {
 function judge(step: VolumesStep, observation: Observation): Judgement {
   const node = nodeIn(observation, step.node);
   if (node?.reached.kind !== 'secure') return pending(`${step.node} to answer`);
-  const { config } = node.facts;
+  const { config, volumes } = node.facts;
   if (config.kind === 'unread') return pending(`the config of ${step.node} (${config.why})`);
   if (differsIn(config.value, documentsOf(step))) return due(`the config of ${step.node} to declare its volumes`);
+  if (volumes.kind === 'unread') return pending(`the volumes of ${step.node} (${volumes.why})`);
+  const isInUse = (id: string): boolean => volumes.value.some((one) => one.id === id && one.phase !== 'undeclared');
+  const left = dataVolumeIds(step.args.removed ?? []).filter(isInUse);
+  if (left.length > 0) return pending(`${left.join(', ')} on ${step.node} to be unmounted`, IN_USE);
   const results = phrases(
     step,
     (names) => `declares ${names} as the file does`,

@@ -1,17 +1,15 @@
 /**
- * Recreates a volume and loses its data, since Talos never shrinks, moves or encrypts a partition in place. A user volume is unmounted,
+ * Recreates a volume and loses its data, since Talos never shrinks, moves, converts or encrypts one in place. A user volume is unmounted,
  * dropped and created again on the running node. EPHEMERAL needs a graceful reset (Talos 1.12 or later): the node is drained, leaves etcd and
  * returns with an empty /var. Other cases are refused with the manual commands.
  */
 import { IchorError, messageOf } from '../../../base/errors.ts';
 import { WITHOUT_GATES } from '../../../kubernetes/gates/due-gates.ts';
 import { whyStorageWaits } from '../../../kubernetes/gates/storage.ts';
-import { monotonic, sleep, type Clock } from '../../../base/system.ts';
-import { isTalosError } from '../../../talos-api/errors.ts';
 import { changeNode, type OpenNode } from '../../core/step/change-node.ts';
 import { followSequence } from '../../core/step/follow-sequence.ts';
 import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts';
-import { sendVolumeDocuments, differsIn, removeVolumeDocument, type VolumeDocuments } from '../volume-documents.ts';
+import { sendVolumeDocuments, differsIn, type VolumeDocuments } from '../volume-documents.ts';
 import {
   nodeIn,
   valueOf,
@@ -20,7 +18,7 @@ import {
   type ObservedVolume,
 } from '../../../observe/facts/observation.ts';
 import { hasOtherNodes } from '../../../observe/facts/kubernetes-nodes.ts';
-import { readVolumes } from '../../../observe/facts/volumes.ts';
+import { storedType } from '../../../observe/facts/volumes.ts';
 import { readyWait } from '../../../observe/facts/node-state.ts';
 import { hasRebooted } from '../../../observe/facts/boot-id.ts';
 import { checkRecovered, cameUpWithoutConfig } from '../../core/step/node-back.ts';
@@ -36,6 +34,7 @@ import {
   type Obstacle,
 } from '../../core/step/step-kind.ts';
 import { admitWithVoters } from '../../core/step/admit-voters.ts';
+import { findVolume, IN_USE, releaseVolume, type Release } from '../release-volume.ts';
 import { wantedIn, whyNotAsDeclared, type VolumeArguments } from '../volume-needs.ts';
 import { judgeVolume } from './volume-ready.ts';
 import type { Traits } from '../../core/step/traits.ts';
@@ -58,6 +57,10 @@ export type RemakeStep = NodeStep<
       /** The file does not declare the volume any more. */
       isLeft?: true;
       keepsNode?: true;
+      /** The type of the old volume, if the new one has another. */
+      formerType?: string;
+      /** The old volume is alone on its disk, which is wiped as a whole. */
+      wipesDisk?: true;
       /** The disk of the new partition, if that is not the disk of the old one. */
       movesTo?: string;
       /** Why the step refuses to run. */
@@ -143,14 +146,12 @@ function judgeRecreated(step: RemakeStep, node: NodeObservation | undefined): Ju
   const isDeclared = !differsIn(config.value, documentsOf(step));
   if (volume === undefined || volume.phase === 'undeclared' || !isDeclared)
     return due(`${step.args.volume} on ${step.node} to be recreated`, IN_USE);
-  const isOld = volume.partition !== undefined && volume.partition === step.args.partition;
+  const { formerType, partition } = step.args;
+  const isOld = formerType === undefined && partition !== undefined && volume.partition === partition;
   if (isOld || (volume.phase === 'ready' && whyNotAsDeclared(volume, wantedIn(step)) !== undefined))
     return due(`${step.args.volume} on ${step.node} to be unmounted`, IN_USE);
   return judgeVolume(step, volume, volumes.value);
 }
-
-const IN_USE =
-  'Talos does not unmount a volume that pods use. Find them with `kubectl get pods -A -o wide`, and remove them.';
 
 function judgeNodeRecovered(step: RemakeStep, node: NodeObservation | undefined, before?: Observation): Judgement {
   if (node?.reached.kind === 'maintenance') return cameUpWithoutConfig(node.node);
@@ -202,12 +203,17 @@ async function remake(step: RemakeStep, context: StepContext, node: OpenNode): P
   // Skip the storage check once the volume is unmounted, since its own absence would fail the check.
   const why = volume.phase === 'ready' ? await whyStorageNeedsIt(context) : undefined;
   if (why !== undefined) return { kind: 'retry', why: `the cluster to tolerate losing ${id}: ${why} ${WITHOUT_GATES}` };
-  await removeVolumeDocument(node, step.args.document);
-  const obstacle = await clearVolume(context.clock, node, id);
-  if (obstacle === undefined) return { kind: 'retry', why: `the partition of ${id} on ${node.name} to be gone` };
-  await sendVolumeDocuments(node, context, documentsOf(step));
-  throw new IchorError('refused', `${id} on ${node.name} is in use, and Talos does not release it: ${obstacle}`, {
-    hint: `No data was lost. Remove whatever uses the volume from the node (\`kubectl get pods -A -o wide\` lists the pods), then run this again.`,
+  await releaseVolume(node, context.clock, { id, document: step.args.document, erases: deviceToErase(step, volume) });
+  return { kind: 'retry', why: `the ${step.args.formerType ?? 'partition'} of ${id} on ${node.name} to be gone` };
+}
+
+/** Undefined for a directory, which Talos has no call to delete. */
+function deviceToErase({ node, args }: RemakeStep, { id, location, disk }: ObservedVolume): Release['erases'] {
+  if (args.formerType === 'directory') return undefined;
+  if (args.wipesDisk === true && disk !== undefined) return { path: disk, dropPartition: false };
+  if (location !== undefined && location !== disk) return { path: location, dropPartition: true };
+  throw new IchorError('refused', `${id} on ${node} does not have its own partition`, {
+    hint: `Wipe a whole disk by hand: \`ichor talosctl ${shellWord(node)} -- wipe disk DISK\`.`,
   });
 }
 
@@ -237,57 +243,20 @@ async function reset(step: RemakeStep, context: StepContext, node: OpenNode): Pr
   return followSequence(node, { name: 'reset', actorId });
 }
 
-/** How long to wait for the unmount, since recently removed pods may still be terminating. */
-const RELEASE_MS = 60_000;
-const POLL_MS = 1_000;
-
-/** Drops the volume's partition. Returns undefined on success, or else the obstacle. */
-async function clearVolume(clock: Clock, node: OpenNode, id: string): Promise<string | undefined> {
-  const until = monotonic(clock) + RELEASE_MS;
-  for (;;) {
-    const volume = await findVolume(node, id);
-    if (volume === undefined) return undefined;
-    const obstacle = volume.phase === 'undeclared' ? await dropPartition(node, volume) : `it stays ${volume.phase}`;
-    if (obstacle === undefined || monotonic(clock) >= until) return obstacle;
-    await sleep(clock, POLL_MS, node.options.signal);
-  }
-}
-
-async function findVolume({ session, options }: OpenNode, wanted: string): Promise<ObservedVolume | undefined> {
-  return (await readVolumes(session, options)).find(({ id }) => id === wanted);
-}
-
 /** True if the step names this partition, or the volume differs from its declaration. */
 function mustBeErased(volume: ObservedVolume, step: RemakeStep): boolean {
+  // The consent covers only the old form, and no partition of the same name that was left earlier.
+  if (step.args.formerType !== undefined) return storedType(volume) === step.args.formerType;
   if (volume.partition !== undefined && volume.partition === step.args.partition) return true;
   if (volume.sizeBytes === undefined || volume.disk === undefined) return false;
   return whyNotAsDeclared(volume, wantedIn(step)) !== undefined;
-}
-
-/** Returns undefined on success, or else Talos' reason for refusing. */
-async function dropPartition(
-  { name, session, options }: OpenNode,
-  volume: ObservedVolume,
-): Promise<string | undefined> {
-  if (volume.location === undefined || volume.location === volume.disk)
-    throw new IchorError('refused', `${volume.id} on ${name} does not have its own partition`, {
-      hint: `Wipe a whole disk by hand: \`ichor talosctl ${shellWord(name)} -- wipe disk DISK\`.`,
-    });
-  const device = volume.location.replace(/^\/dev\//, '');
-  try {
-    await session.blockDeviceWipe({ device, dropPartition: true }, options);
-    return undefined;
-  } catch (reason) {
-    // `block device "sda5" is mounted or in use`
-    if (isTalosError(reason, 'precondition-failed')) return reason.message;
-    throw reason;
-  }
 }
 
 function outcome({ args }: RemakeStep): Outcome {
   const verb = args.isLeft === true ? 'delete' : 'recreate';
   const goal = `${verb} ${args.volume} on NODES`;
   if (args.blockedBy !== undefined) return { goal, does: [`${verb} ${args.volume} by hand (${args.blockedBy})`] };
-  const erase = `erase and ${verb} ${args.volume}${args.movesTo === undefined ? '' : ` on ${args.movesTo}`}`;
+  const form = args.formerType === undefined ? '' : ` as a ${args.type}`;
+  const erase = `erase and ${verb} ${args.volume}${form}${args.movesTo === undefined ? '' : ` on ${args.movesTo}`}`;
   return { goal, does: args.keepsNode === true ? [erase] : ['drain', erase, 'reboot'] };
 }
