@@ -36,7 +36,7 @@ import { abandonedRotation, outdatedBundle } from './two-checkouts.ts';
 import { kubernetesUpgrade, rewrite } from './upgrades.ts';
 import { vmInstall, vmDestroy, vmNetboot, vmRebuild } from './vm-installs.ts';
 import { vmConfigReboot, vmExtension, vmFailingInstaller, vmRollback, vmUpgrade } from './vm-upgrades.ts';
-import { vmLockedVolume, vmStateEncryption, vmVolumes } from './vm-volumes.ts';
+import { vmLockedVolume, vmStateEncryption, vmVolumeEdits, vmVolumes } from './vm-volumes.ts';
 import { watching } from './watching.ts';
 import { doctorCures } from './doctor-cures.ts';
 import { doctorPairs } from './doctor-pairs.ts';
@@ -141,6 +141,7 @@ export const SCENARIOS: readonly Scenario[] = [
   vmExtension,
   vmRollback,
   vmFailingInstaller,
+  vmVolumeEdits,
   vmVolumes,
   vmConfigReboot,
   vmLockedVolume,

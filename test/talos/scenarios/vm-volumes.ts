@@ -46,6 +46,57 @@ export const vmVolumes: Scenario = {
   },
 };
 
+export const vmVolumeEdits: Scenario = {
+  name: 'vm-volume-edits',
+  title: 'a volume changes its type only with consent, and then at once; a rename that does not fit leaves it in use',
+  on: WITH_VM,
+  async run(lab) {
+    const [original, boots] = [lab.file, lab.vm.boots()];
+    const file = '/var/mnt/files/kept';
+    const document = { apiVersion: 'v1alpha1', kind: 'UserVolumeConfig', name: 'files' };
+    const large = { ...ON_DATA_DISK, size: '5GB' };
+    const declare = (values: object, below?: 'volumes'): void => {
+      lab.write(original);
+      editVm(lab, values, below);
+    };
+    const state = async (): Promise<readonly unknown[]> => [
+      at(await specOf(lab, VM.name, 'runtime/VolumeStatuses.block.talos.dev', 'u-files'), 'type'),
+      await hasFile(lab, file),
+    ];
+    declare({ patches: [{ ...document, volumeType: 'directory' }] });
+    await lab.ichor('apply --yes');
+    await lab.vm.createFile(file);
+
+    declare({ files: large }, 'volumes');
+    await lab.ichor('apply --yes', 4);
+
+    expect(await state()).toEqual(['directory', true]);
+
+    await lab.ichor('apply --yes --confirm erase:vm-1/u-files');
+
+    expect(await state()).toEqual(['partition', false]);
+
+    await lab.vm.createFile(file);
+    declare({ renamed: large }, 'volumes');
+    await lab.ichor('apply --yes', 4);
+
+    expect(await state()).toEqual(['partition', true]);
+    expect((await lab.start('doctor').ended).text).toMatch(/u-renamed\s+cannot\s+be\s+created/);
+
+    declare({ patches: [{ ...document, volumeType: 'directory' }] });
+    await lab.ichor('apply --yes --confirm erase:vm-1/u-files');
+
+    // The first file lay under the partition's mount.
+    expect(await state()).toEqual(['directory', true]);
+    expect(await partitionsOn(lab, VM.dataDisk)).not.toHaveProperty('u-files');
+
+    lab.write(original);
+    await lab.ichor('apply --yes');
+
+    expect([await mountOf(lab, 'files'), lab.vm.boots()]).toEqual([undefined, boots]);
+  },
+};
+
 export const vmLockedVolume: Scenario = {
   name: 'vm-locked-volume',
   title: 'a volume whose key is rejected is called locked, nothing offers to erase it, and it opens with its data',
