@@ -14,11 +14,10 @@ import { changeRecipients, decryptSops, encryptSops, openSops, rotateSops } from
 import { systemRandom } from '../../src/base/system.ts';
 import { howToBuild, noteSkip, real } from '../support/real.ts';
 
-const sops = real('sops-3.13.3');
+const sops = real('sops');
 const hasAge = spawnSync('age', ['--version']).status === 0;
 if (!hasAge) noteSkip('needs the program age: run `npm run test:setup`, or apt-get install age');
-if (sops === undefined)
-  process.stderr.write(`skipped: SOPS files against the real sops (${howToBuild('sops-3.13.3')})\n`);
+if (sops === undefined) process.stderr.write(`skipped: SOPS files against the real sops (${howToBuild('sops')})\n`);
 if (!hasAge && process.env['CI'] === 'true') throw new Error('the program age is not installed: apt-get install age');
 const context = { file: 'file.yaml', now: new Date('2026-03-01T10:00:00Z'), random: systemRandom };
 
@@ -67,7 +66,7 @@ beforeAll(async () => {
 
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
-describe.skipIf(sops === undefined)('sops 3.13.3', () => {
+describe.skipIf(sops === undefined)('the real sops', () => {
   test('opens what Ichor encrypted, with every value, comment and its MAC', async () => {
     const encrypted = await encryptSops(SAMPLE, { recipients: [recipient] }, context);
 

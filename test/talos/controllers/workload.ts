@@ -26,7 +26,7 @@ const POD = {
 export async function workloadFiles(greeting: string, recipient: string): Promise<Readonly<Record<string, string>>> {
   const secret = { apiVersion: 'v1', kind: 'Secret', metadata, stringData: { 'index.html': greeting } };
   const encrypt = ['encrypt', `--age=${recipient}`, '--encrypted-regex=^stringData$', '--filename-override=s.yaml'];
-  const sops = await buildReal('sops-3.13.3');
+  const sops = await buildReal('sops');
   const deployment = { selector: { matchLabels: labels }, template: { metadata: { labels }, spec: POD } };
   const service = { selector: labels, ports: [{ port: 8080 }] };
   return {
