@@ -10,16 +10,17 @@ import { type Identities } from './identities.ts';
 import { checkBundle } from './bundle-check.ts';
 import { beginBundle, parseBundle, renderBundle, type PendingBundle } from './bundle.ts';
 import { createPrivateFile, isOpenToOthers, readOptionalFile } from './private-file.ts';
-import { createRedactor, secretValuesOf } from './redact.ts';
 import { findCreationRule } from './sops/creation-rules.ts';
-import { decryptSops, encryptSops, isSopsText, type SopsContext, type SopsEncryption } from './sops/file.ts';
+import { decryptSops, encryptSops, isSopsText, type SopsEncryption } from './sops/file.ts';
 import { shellWord } from '../base/shell-word.ts';
 import { hasValsReferences, withValsValues, type RunSecretCommand } from './vals.ts';
+import { falseEncryptionText, readableSecrets, requireSealed } from './readable.ts';
 
 export interface LoadedBundle {
   readonly bundle: SecretsBundle;
   readonly path: string;
   readonly origin: 'loaded' | 'created';
+  /** False also for a SOPS file whose rule has left a secret readable. */
   readonly isEncrypted: boolean;
   /** Non-fatal problems to show to the user. */
   readonly warnings: readonly string[];
@@ -82,7 +83,10 @@ export async function readBundle(text: string, options: LoadBundleOptions, isOnD
   const { path } = options;
   if (isSopsText(text)) {
     const plain = await decryptSops(text, path, await options.identities());
-    return { bundle: parseBundle(plain, path), path, origin: 'loaded', isEncrypted: true, warnings: [] };
+    const readable = readableSecrets(text);
+    const isEncrypted = readable.length === 0;
+    const warnings = isEncrypted || !isOnDisk ? [] : await plaintextWarnings(path, falseEncryptionText(path, readable));
+    return { bundle: parseBundle(plain, path), path, origin: 'loaded', isEncrypted, warnings };
   }
   if (/^\s*-----BEGIN AGE ENCRYPTED FILE-----/.test(text)) {
     const plain = await decryptAge(new TextEncoder().encode(text), (await options.identities()).keys);
@@ -104,7 +108,7 @@ export async function readBundle(text: string, options: LoadBundleOptions, isOnD
     path,
   );
   // A bundle may mix secrets from the environment with literal ones.
-  const isPlain = secretValuesOf(bundle).some((secret) => text.includes(secret));
+  const isPlain = readableSecrets(text).length > 0;
   const warnings = isPlain && isOnDisk ? await plaintextWarnings(path) : [];
   return { bundle, path, origin: 'loaded', isEncrypted: false, warnings };
 }
@@ -146,12 +150,13 @@ export async function draftBundle(options: CreateBundleOptions): Promise<BundleD
     content.kind === 'given'
       ? { draft: content.bundle, whole: Promise.resolve(content.bundle) }
       : await beginBundle({ talos: content.talos, now: options.now, random: options.random });
+  const context = { file: path, now: options.now, random: options.random };
   const written = bundle.whole.then(async (whole) => ({
     whole,
     text:
       encryption === undefined
         ? renderBundle(whole)
-        : await encryptBundle(whole, encryption, { file: path, now: options.now, random: options.random }),
+        : requireSealed(await encryptSops(renderBundle(whole), encryption, context), path),
   }));
   const whole = written.then((draft) => draft.whole);
   // Avoid an unhandled rejection if the command ends without using the bundle.
@@ -180,21 +185,6 @@ export async function loadRequiredBundle(options: LoadBundleOptions): Promise<Lo
   throw new IchorError('not-found', `there is no secrets bundle at ${options.path}`, {
     hint: 'For a new cluster, create a bundle with `ichor secrets generate` (add --own-key if you have no .sops.yaml). For a running cluster, get the bundle from a backup or from a control plane (`ichor secrets import`).',
   });
-}
-
-/** The text of an encrypted bundle; refuses a rule that would leave one of its secrets readable. */
-async function encryptBundle(bundle: SecretsBundle, encryption: SopsEncryption, context: SopsContext): Promise<string> {
-  const text = await encryptSops(renderBundle(bundle), encryption, context);
-  if (createRedactor(secretValuesOf(bundle)).holdsSecret(text)) {
-    throw new IchorError(
-      'refused',
-      `the encryption rule (${encryption.rule?.key ?? 'default'}) would leave secrets of ${context.file} in the clear`,
-      {
-        hint: 'Remove encrypted_regex and similar options from the matching rule in .sops.yaml, so that every value is encrypted.',
-      },
-    );
-  }
-  return text;
 }
 
 async function encryptionFor(
@@ -226,9 +216,12 @@ async function encryptionFor(
   );
 }
 
-async function plaintextWarnings(path: string): Promise<readonly string[]> {
+async function plaintextWarnings(
+  path: string,
+  problem = `${path} holds the cluster's keys in the clear`,
+): Promise<readonly string[]> {
   const warnings = [
-    `${path} holds the cluster's keys in the clear; anybody who reads it controls the cluster. Encrypt it before it goes to Git: ichor secrets encrypt ${shellWord(path)}`,
+    `${problem}; anybody who reads it controls the cluster. Encrypt it before it goes to Git: ichor secrets encrypt ${shellWord(path)}`,
   ];
   if ((await isOpenToOthers(path)) === true)
     warnings.push(`${path} can be read by other users of this machine: chmod 600 ${path}`);

@@ -22,7 +22,7 @@ afterEach(() => rmSync(folder, { recursive: true, force: true }));
 describe('file encryption', () => {
   test('rotation keeps the recipients, and reports any that .sops.yaml no longer lists', async () => {
     const path = file('keys.yaml', 'a: 1\n');
-    await encryptFile({ path, recipients: [alice.recipient], ...at });
+    await encryptFile({ path, recipients: [alice.recipient], identities: keysOf(alice), ...at });
     file('.sops.yaml', `creation_rules: [{ age: ${bob.recipient} }]\n`);
 
     const rotated = await rotateFile({ path, identities: keysOf(alice), ...at });
@@ -36,16 +36,18 @@ describe('file encryption', () => {
   ] as const)('%s is encrypted in place, rotated and decrypted', async (name, text, form) => {
     const path = file(name, text);
 
-    const encrypted = await encryptFile({ path, recipients: [alice.recipient], ...at });
+    const encrypted = await encryptFile({ path, recipients: [alice.recipient], identities: keysOf(alice), ...at });
     const first = readFileSync(path, 'utf8');
     await rotateFile({ path, recipients: [bob.recipient], identities: keysOf(alice), ...at });
 
-    expect(encrypted).toEqual({ path, form, recipients: [alice.recipient] });
+    expect(encrypted).toMatchObject({ path, form, recipients: [alice.recipient] });
     expect(first).toMatch(/BEGIN AGE ENCRYPTED FILE/);
     expect(statSync(path).mode & 0o777).toBe(0o600);
     expect(new TextDecoder().decode(await decryptFile(path, keysOf(bob)))).toBe(text);
     await expect(decryptFile(path, keysOf(alice))).rejects.toMatchObject({ code: 'secret-unavailable' });
-    await expect(encryptFile({ path, recipients: [alice.recipient], ...at })).rejects.toThrow('already encrypted');
+    await expect(
+      encryptFile({ path, recipients: [alice.recipient], identities: keysOf(alice), ...at }),
+    ).rejects.toThrow('already encrypted');
   });
 
   test('binary content stays binary', async () => {
@@ -53,7 +55,7 @@ describe('file encryption', () => {
     const content = Uint8Array.of(0, 255, 254, 1);
     writeFileSync(path, content);
 
-    await encryptFile({ path, recipients: [alice.recipient], ...at });
+    await encryptFile({ path, recipients: [alice.recipient], identities: keysOf(alice), ...at });
 
     expect(await decryptFile(path, keysOf(alice))).toEqual(content);
   });
@@ -61,7 +63,7 @@ describe('file encryption', () => {
   test('recipients are updated from .sops.yaml, and the result shows whether they changed', async () => {
     const path = file('keys.yaml', 'a: 1\n');
     file('.sops.yaml', `creation_rules: [{ age: ${alice.recipient} }]\n`);
-    await encryptFile({ path, ...at });
+    await encryptFile({ path, identities: keysOf(alice), ...at });
     const options = { path, identities: keysOf(alice), ...at };
 
     expect(await updateRecipients(options)).toBe(false);
@@ -73,7 +75,7 @@ describe('file encryption', () => {
 
   test('a single value can be set', async () => {
     const path = file('keys.yaml', '# head\na: 1\n');
-    await encryptFile({ path, recipients: [alice.recipient], ...at });
+    await encryptFile({ path, recipients: [alice.recipient], identities: keysOf(alice), ...at });
 
     await setFileValue({ path, identities: keysOf(alice), ...at }, ['b', 'c'], 'x');
 
@@ -82,7 +84,7 @@ describe('file encryption', () => {
 
   test('no value is lost when several commands set values concurrently', async () => {
     const path = file('keys.yaml', 'a: 1\n');
-    await encryptFile({ path, recipients: [alice.recipient], ...at });
+    await encryptFile({ path, recipients: [alice.recipient], identities: keysOf(alice), ...at });
     const keys = ['b', 'c', 'd', 'e'];
 
     await Promise.all(keys.map((key) => setFileValue({ path, identities: keysOf(alice), ...at }, [key], 'x')));
@@ -95,7 +97,9 @@ describe('file encryption', () => {
   test('a file is left unchanged if there are no recipients', async () => {
     const path = file('keys.yaml', 'a: 1\n');
 
-    await expect(encryptFile({ path, ...at })).rejects.toMatchObject({ code: 'secret-unavailable' });
+    await expect(encryptFile({ path, identities: keysOf(alice), ...at })).rejects.toMatchObject({
+      code: 'secret-unavailable',
+    });
     await expect(decryptFile(path, keysOf(alice))).rejects.toThrow('not encrypted');
     expect(readFileSync(path, 'utf8')).toBe('a: 1\n');
   });

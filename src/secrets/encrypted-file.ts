@@ -20,12 +20,17 @@ import {
   encryptSops,
   isSopsText,
   openSops,
-  requireMatcher,
+  plainText,
   rotateSops,
+  type OpenedSops,
   type SopsEncryption,
 } from './sops/file.ts';
 import { setSopsValue } from './sops/edit.ts';
-import { DEFAULT_RULE } from './sops/rules.ts';
+import { SECRET_VALUES_RULE } from './sops/rules.ts';
+import { isMeantReadable, readableSecrets, refuseFalselyEncrypted, requireSealed } from './readable.ts';
+import { repairSops } from './repair.ts';
+import { isEncryptedText } from './sops/cipher.ts';
+import { writtenObjects } from './written-values.ts';
 
 export interface EncryptFileOptions {
   readonly path: string;
@@ -47,35 +52,67 @@ export interface EncryptedFile {
   readonly path: string;
   readonly form: 'sops' | 'age';
   readonly recipients: readonly string[];
+  /** The content of a SOPS file. */
+  readonly plain?: string;
+  /** The keys that the rule has left readable, in a file of which Ichor cannot know every secret. */
+  readonly leftReadable?: readonly string[];
 }
 
-/** Encrypts a file in place. Plaintext copies in Git or in backups remain. */
-export async function encryptFile(options: EncryptFileOptions): Promise<EncryptedFile> {
+/** Encrypts a file in place, or repairs a SOPS file that has readable secrets. Plaintext copies in Git or in backups remain. */
+export async function encryptFile(options: ChangeFileOptions): Promise<EncryptedFile> {
   const { path } = options;
   const content = readBytes(path);
   const text = textOf(content);
-  if (isAgeFile(content) || (text !== undefined && isSopsText(text))) {
+  const isSops = text !== undefined && isSopsText(text);
+  if (isSops && readableSecrets(text).length > 0) return repairFile(options);
+  if (isAgeFile(content) || isSops) {
     throw new IchorError('invalid-input', `${path} is already encrypted`, {
       hint: 'Change its recipients or rotate its key instead.',
     });
   }
   const encryption = await encryptionOf(options);
-  if (isYaml(path)) {
-    await replacePrivateFile(
-      path,
-      await encryptSops(decodeText(content, path), encryption, {
-        file: path,
-        now: options.now,
-        random: options.random,
-      }),
-    );
-    return { path, form: 'sops', recipients: encryption.recipients };
-  }
+  if (isYaml(path)) return encryptYaml(decodeText(content, path), encryption, options);
   await replacePrivateFile(
     path,
     await encryptAge(content, { recipients: encryption.recipients, armor: text !== undefined }),
   );
   return { path, form: 'age', recipients: encryption.recipients };
+}
+
+async function encryptYaml(
+  plain: string,
+  encryption: SopsEncryption,
+  { path, now, random }: EncryptFileOptions,
+): Promise<EncryptedFile> {
+  const text = await encryptSops(plain, encryption, { file: path, now, random });
+  const objects = writtenObjects(text);
+  const hasEffect = objects.some(({ values }) => values.some((value) => isEncryptedText(value.text)));
+  await replacePrivateFile(
+    path,
+    requireSealed(text, path, { isSecret: (keys) => !hasEffect && !isMeantReadable(keys) }),
+  );
+  const leftReadable = objects
+    .flatMap(({ kind, values }) => (kind === 'bundle' || kind === 'secret' ? [] : values))
+    .filter((value) => !isEncryptedText(value.text) && !isMeantReadable(value.path))
+    .map((value) => value.path.join('.'));
+  return { path, form: 'sops', recipients: encryption.recipients, plain, leftReadable };
+}
+
+/** Given recipients are added to the file's own. */
+function repairFile(options: ChangeFileOptions): Promise<EncryptedFile> {
+  return withKeysAndLock(options, async (identities) => {
+    const { path, now, random } = options;
+    const broken = await openSops(textOf(readBytes(path)) ?? '', path, identities);
+    // The result is opened before it replaces what may be the only copy.
+    const opened = await openSops(repairSops(broken, { file: path, now, random }), path, identities);
+    const present = opened.metadata.age.map(({ recipient }) => recipient);
+    const recipients = [...new Set([...present, ...(options.recipients ?? [])])];
+    await replacePrivateFile(
+      path,
+      recipients.length > present.length ? await changeRecipients(opened, recipients) : opened.text,
+    );
+    return { path, form: 'sops', recipients, plain: plainText(opened) };
+  });
 }
 
 /**
@@ -85,8 +122,11 @@ export async function encryptFile(options: EncryptFileOptions): Promise<Encrypte
 export async function writeEncrypted(text: string, options: EncryptFileOptions): Promise<void> {
   const { path, now, random } = options;
   const { recipients } = await encryptionOf(options);
-  const rule = { key: 'encrypted_regex', value: '^(data|stringData)$' } as const;
-  await replacePrivateFile(path, await encryptSops(text, { recipients, rule }, { file: path, now, random }));
+  const context = { file: path, now, random };
+  const usual = await encryptSops(text, { recipients, rule: SECRET_VALUES_RULE }, context);
+  // An annotation may have a secret too.
+  const sealed = readableSecrets(usual).length === 0 ? usual : await encryptSops(text, { recipients }, context);
+  await replacePrivateFile(path, requireSealed(sealed, path));
 }
 
 /** Returns the decrypted content. Writes nothing. */
@@ -117,7 +157,7 @@ export function rotateFile(options: ChangeFileOptions): Promise<Record<'recipien
       await replacePrivateFile(path, await encryptAge(plain, { recipients, armor: textOf(content) !== undefined }));
       return { recipients, unlisted: [] };
     }
-    const opened = await openSops(textOf(content) ?? '', path, identities);
+    const opened = await openSealed(path, identities);
     const context = { file: path, now: options.now, random: options.random };
     await replacePrivateFile(path, await rotateSops(opened, context, options.recipients));
     if (options.recipients !== undefined) return { recipients: options.recipients, unlisted: [] };
@@ -135,7 +175,7 @@ export function rotateFile(options: ChangeFileOptions): Promise<Record<'recipien
 export function updateRecipients(options: ChangeFileOptions): Promise<boolean> {
   return withKeysAndLock(options, async (identities) => {
     const { path } = options;
-    const opened = await openSops(textOf(readBytes(path)) ?? '', path, identities);
+    const opened = await openSealed(path, identities);
     const { recipients } = await encryptionOf(options);
     const present = opened.metadata.age.map((entry) => entry.recipient);
     if (isSameSet(present, recipients)) return false;
@@ -158,16 +198,12 @@ export async function createFileWithValue(
     });
   if (keys[0] === 'sops') throw new IchorError('invalid-input', `${path}: "${keys.join('.')}" cannot be set`);
   const encryption = await encryptionOf(options);
-  const rule = encryption.rule ?? DEFAULT_RULE;
-  if (!requireMatcher(rule, path)(keys))
-    throw new IchorError('refused', `the encryption rule (${rule.key}) would leave ${keys.join('.')} in the clear`, {
-      hint: `${path} was not created. Choose another key, or give the file a rule in .sops.yaml that encrypts every value.`,
-    });
   const text = stringify(
     keys.reduceRight<unknown>((inner, key) => ({ [key]: inner }), value),
     { defaultStringType: 'QUOTE_DOUBLE', defaultKeyType: 'PLAIN', doubleQuotedAsJSON: true, indent: 4, lineWidth: 0 },
   );
-  const isCreated = await createPrivateFile(path, await encryptSops(text, encryption, { file: path, now, random }));
+  const encrypted = await encryptSops(text, encryption, { file: path, now, random });
+  const isCreated = await createPrivateFile(path, requireSealed(encrypted, path, { isSecret: () => true }));
   return isCreated ? encryption.recipients : undefined;
 }
 
@@ -179,12 +215,21 @@ export function setFileValue(
 ): Promise<void> {
   return withKeysAndLock(options, async (identities) => {
     const { path } = options;
-    const opened = await openSops(textOf(readBytes(path)) ?? '', path, identities);
-    await replacePrivateFile(
-      path,
-      setSopsValue(opened, keys, value, { file: path, now: options.now, random: options.random }),
-    );
+    const opened = await openSealed(path, identities);
+    const text = setSopsValue(opened, keys, value, { file: path, now: options.now, random: options.random });
+    const { rule } = opened.metadata;
+    const sealed = requireSealed(text, path, {
+      isSecret: (at) => at.join('.') === keys.join('.') && !isMeantReadable(at),
+      hint: `The file has the rule \`${rule.key}: ${rule.value}\`. Choose a key that it encrypts, or another file.`,
+    });
+    await replacePrivateFile(path, sealed);
   });
+}
+
+async function openSealed(path: string, identities: Identities): Promise<OpenedSops> {
+  const opened = await openSops(textOf(readBytes(path)) ?? '', path, identities);
+  refuseFalselyEncrypted(opened.text, path);
+  return opened;
 }
 
 /** Loads the keys before taking the lock, so that a passphrase prompt does not block other commands. */

@@ -27,9 +27,9 @@ describe('the pre-commit check', () => {
     const findings = checkPlaintextSecrets([{ path: 'secrets.yaml', text: bundleText }]);
 
     expect(new Set(findings.map(({ rule }) => rule))).toEqual(
-      new Set(['plaintext-key', 'plaintext-token', 'plaintext-encryption-secret']),
+      new Set(['plaintext-secret', 'plaintext-key', 'plaintext-token', 'plaintext-encryption-secret']),
     );
-    expect(findings[0]).toMatchObject({
+    expect(findings[1]).toMatchObject({
       severity: 'error',
       where: { file: 'secrets.yaml', line: 5, column: 21 },
       hint: 'Encrypt the file: ichor secrets encrypt secrets.yaml',

@@ -2,10 +2,9 @@
 import { basename } from 'node:path';
 import type { SourcePosition } from '../base/errors.ts';
 import { shellWord } from '../base/shell-word.ts';
-import { parsePem } from '../pki/pem.ts';
-import type { RuleId } from '../reference/rules/rules.ts';
 import type { Finding } from '../spec/finding.ts';
 import { isSopsText } from './sops/file.ts';
+import { readableSecrets } from './readable.ts';
 
 export interface TrackedFile {
   readonly path: string;
@@ -30,75 +29,30 @@ export async function readTrackedFiles(
   const files: TrackedFile[] = [];
   for (const path of paths) {
     // Skip entries that `git show` cannot read, such as submodules. They are not files.
-    const text = await git(['show', `:./${path}`]).catch(() => undefined);
+    // `git diff` names paths from the top of the repository, and `git ls-files` from the working directory.
+    const text = await git(['show', `:0:${scope === 'all' ? './' : ''}${path}`]).catch(() => undefined);
     if (text !== undefined && !text.slice(0, 8000).includes('\0')) files.push({ path, text });
   }
   return files;
 }
 
-interface Hit {
-  readonly offset: number;
-  readonly rule: RuleId;
-  readonly what: string;
-}
-
-const PATTERNS: readonly { readonly rule: RuleId; readonly what: string; readonly pattern: RegExp }[] = [
-  { rule: 'plaintext-identity', what: 'an age identity', pattern: /AGE-SECRET-KEY-(?:PQ-)?1[A-Z0-9]{20,}/g },
-  {
-    rule: 'plaintext-auth-key',
-    what: 'a Tailscale key',
-    pattern: /\btskey-(?:auth|api|client|scim|webhook)-[A-Za-z0-9]{6,}(?:-[A-Za-z0-9]+)?/g,
-  },
-  {
-    rule: 'plaintext-token',
-    what: 'a join token of Talos or Kubernetes',
-    pattern: /(?<=\b(?:bootstraptoken|token)["']?:[ \t]*["']?)[a-z0-9]{6}\.[a-z0-9]{16}\b/g,
-  },
-  {
-    rule: 'plaintext-encryption-secret',
-    what: 'the encryption key for Kubernetes Secrets',
-    pattern: /(?<=(?:secretboxencryptionsecret|aescbcencryptionsecret)["']?:[ \t]*["']?)[A-Za-z0-9+/]{20,}=*/gi,
-  },
-];
-
 function checkFile({ path, text }: TrackedFile): Finding[] {
   // The pattern excludes `.sops.yaml` itself, which holds only encryption rules and is not secret.
   const isEncryptedByName = /.\.sops\.(?:ya?ml|json|env)$/.test(basename(path));
-  const hits = [
-    ...PATTERNS.flatMap(({ rule, what, pattern }) =>
-      [...text.matchAll(pattern)].map((match) => ({ offset: match.index, rule, what })),
-    ),
-    ...keysIn(text),
-  ];
+  const hits = [...readableSecrets(text, { file: path })];
   if (isEncryptedByName && !isSopsText(text)) {
     hits.push({ offset: 0, rule: 'not-encrypted', what: 'content that its file name marks as encrypted, but that is' });
   }
   const whole = describe(text);
   return hits
     .toSorted((a, b) => a.offset - b.offset)
-    .map(({ offset, rule, what }) => ({
+    .map(({ offset, rule, what, key }) => ({
       severity: 'error',
       rule,
       message: `${path} holds ${what} in the clear${whole === undefined ? '' : `: it is ${whole}`}`,
-      hint: hintFor(path, whole),
+      hint: key !== undefined || whole === 'a secrets bundle' ? encryptHint(path, text) : hintFor(path, whole),
       where: positionAt(path, text, offset),
     }));
-}
-
-/** Finds private keys as PEM, and as base64-encoded PEM, which Talos and Kubernetes use. */
-function keysIn(text: string): Hit[] {
-  const hits: Hit[] = [];
-  for (const match of text.matchAll(/-----BEGIN [A-Z0-9 ]*PRIVATE KEY-----/g)) {
-    // Ignore a PEM header without key data, as found in documentation.
-    const isKey = /^[\s\\nr]*(?:[A-Za-z0-9+/]{16,})/.test(text.slice(match.index + match[0].length));
-    if (isKey) hits.push({ offset: match.index, rule: 'plaintext-key', what: 'a private key' });
-  }
-  for (const match of text.matchAll(/LS0tLS1CRUdJTi[A-Za-z0-9+/]{40,}=*/g)) {
-    const blocks = parsePem(Buffer.from(match[0], 'base64').toString('latin1'));
-    if (blocks.some((block) => block.label.endsWith('PRIVATE KEY')))
-      hits.push({ offset: match.index, rule: 'plaintext-key', what: 'a private key' });
-  }
-  return hits;
 }
 
 function describe(text: string): string | undefined {
@@ -109,8 +63,14 @@ function describe(text: string): string | undefined {
   return undefined;
 }
 
+/** Ichor writes SOPS files of one YAML document. */
+function encryptHint(path: string, text: string): string {
+  if (path.endsWith('.json') || /^---/m.test(text.slice(text.search(/^\w/m))))
+    return 'Move the secret into a YAML file of its own, and encrypt that with `ichor secrets encrypt`.';
+  return `Encrypt the file: ichor secrets encrypt ${shellWord(path)}`;
+}
+
 function hintFor(path: string, whole: string | undefined): string {
-  if (whole === 'a secrets bundle') return `Encrypt the file: ichor secrets encrypt ${shellWord(path)}`;
   if (whole !== undefined)
     return `The file can be regenerated from the secrets bundle. Run git rm --cached ${shellWord(path)}, and add the file to .gitignore.`;
   return 'Move the secret into an encrypted file, and use a reference instead. If the secret was ever pushed, rotate it.';

@@ -7,11 +7,11 @@ import { loadRequiredBundle, type LoadBundleOptions } from './bundle-file.ts';
 import { renderBundle } from './bundle.ts';
 import { withFileEditLock } from './change-alone.ts';
 import { readOptionalFile, replacePrivateFile } from './private-file.ts';
-import { createRedactor, secretValuesOf } from './redact.ts';
 import { findCreationRule } from './sops/creation-rules.ts';
 import { replaceSopsContent } from './sops/edit.ts';
 import { isSopsText, openSops } from './sops/file.ts';
 import { hasValsReferences } from './vals.ts';
+import { refuseFalselyEncrypted, requireSealed } from './readable.ts';
 
 export interface BundleRewrite extends Omit<LoadBundleOptions, 'now'> {
   readonly now: Date;
@@ -38,10 +38,9 @@ export async function protectedText(file: BundleRewrite, bundle: SecretsBundle):
   const [present, plain] = [(await readOptionalFile(path)) ?? '', renderBundle(bundle)];
   if (isSopsText(present)) {
     const opened = await openSops(present, path, await file.identities());
-    const text = replaceSopsContent(opened, plain, { file: path, now, random });
-    if (!createRedactor(secretValuesOf(bundle)).holdsSecret(text)) return text;
-    throw new IchorError('refused', `the encryption rule of ${path} would leave a new secret unencrypted`, {
-      hint: 'Nothing was changed. Encrypt the file again without encrypted_regex or similar options.',
+    refuseFalselyEncrypted(present, path);
+    return requireSealed(replaceSopsContent(opened, plain, { file: path, now, random }), path, {
+      hint: 'Decrypt the file, and encrypt it again without encrypted_regex or similar options.',
     });
   }
   if (/^\s*-----BEGIN AGE ENCRYPTED FILE-----/.test(present)) {

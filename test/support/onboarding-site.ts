@@ -9,7 +9,7 @@ import type { DiskDefinition, MachineDefinition } from '../../src/sim/definition
 import { createSimFactories } from '../../src/sim/factory/factories.ts';
 import { createSimulation, type Simulation } from '../../src/sim/simulation.ts';
 import type { ClusterFile } from '../talos/cluster/site.ts';
-import { createBusyClock, runOnSimulation } from '../talos/lab/simulated-command.ts';
+import { createBusyClock, runOnSimulation, type Place } from '../talos/lab/simulated-command.ts';
 
 export const GIB: number = 2 ** 30;
 export const INIT = 'init --discover --subnet 10.0.4.0/24 --yes --machines';
@@ -44,6 +44,7 @@ export function machine(number: number, more: Partial<MachineDefinition> = {}): 
 export interface Site {
   readonly folder: string;
   readonly simulation: Simulation;
+  readonly fetchImages: Place['fetchImages'];
   boot(...more: readonly MachineDefinition[]): Promise<void>;
   wait(ms: number): Promise<void>;
   /** Runs a command that must end with `code`, and returns all that it printed. */
@@ -82,8 +83,7 @@ export async function site(...machines: readonly MachineDefinition[]): Promise<S
   const file = (): ClusterFile => parse(read('cluster.yaml'));
   const place = { simulation, folder, fetchImages: factories.fetch };
   return {
-    folder,
-    simulation,
+    ...place,
     boot,
     wait,
     read,

@@ -13,6 +13,7 @@ import { createSystemSources } from '../../secrets/system-sources.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { simulatedState } from '../environment/environment.ts';
 import type { Host } from '../environment/host.ts';
+import { warnIfNoKeyOpens } from '../credentials/lockout.ts';
 
 export interface KeptFile {
   readonly cluster: Cluster;
@@ -35,6 +36,7 @@ export async function writeKeptSecrets(
   const found = recipients ?? (await recipientsOfBundle(host, cluster, path));
   const options = { path, now: wallClock.date(), random: host.random };
   await writeEncrypted(text, found === undefined ? options : { ...options, recipients: found });
+  if (simulated === undefined) await warnIfNoKeyOpens(host, named);
   return simulated === undefined ? named : path;
 }
 

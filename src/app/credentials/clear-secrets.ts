@@ -1,10 +1,9 @@
-/** Finds Secrets of the bootstrap chain that Git would commit in the clear. It decrypts nothing, and quotes no value. */
+/** Finds a falsely encrypted bundle, and Secrets of the chain that Git would commit in the clear. It decrypts nothing, and quotes no value. */
 import { basename, dirname, resolve } from 'node:path';
 import { run } from '../../addons/git/repository.ts';
 import { messageOf } from '../../base/errors.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { readTextFile } from '../../base/text-file.ts';
-import { readManifests } from '../../kubernetes/addons/manifests.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import { markAccepted } from '../../spec/accept.ts';
 import type { Finding } from '../../spec/finding.ts';
@@ -12,7 +11,8 @@ import { findingAt } from '../../spec/lint/rule.ts';
 import type { Cluster } from '../../spec/model.ts';
 import type { Host } from '../environment/host.ts';
 import { findRepositoryRoot, realPathOf } from '../project/repository.ts';
-import { secretDataOf } from './secret-files.ts';
+import { falseEncryptionText, readableSecrets } from '../../secrets/readable.ts';
+import { isSopsText } from '../../secrets/sops/file.ts';
 
 type GitHost = Pick<Host, 'cwd' | 'env' | 'signal'>;
 
@@ -30,7 +30,7 @@ const LIST_FILE = [
 ];
 
 export async function clearSecretFindings(host: GitHost, cluster: Cluster): Promise<readonly Finding[]> {
-  const findings: Finding[] = [];
+  const findings: Finding[] = [...bundleFindings(host, cluster)];
   for (const [index, { file }] of (cluster.bootstrap?.secrets ?? []).entries()) {
     const problem = await clearSecretProblem(host, file);
     if (problem !== undefined) findings.push(findingAt(cluster, problem, ['bootstrap', 'secrets', index]));
@@ -40,7 +40,7 @@ export async function clearSecretFindings(host: GitHost, cluster: Cluster): Prom
 
 export async function clearSecretProblem(host: GitHost, file: string): Promise<Finding | undefined> {
   const path = realPathOf(resolve(host.cwd, file));
-  const names = clearSecretsIn(path);
+  const names = [...new Set(readableSecrets(textOrEmpty(path)).flatMap(({ secret }) => secret ?? []))];
   const why = names.length === 0 ? undefined : await whyExposed(host, path);
   if (why === undefined) return undefined;
   return {
@@ -50,17 +50,25 @@ export async function clearSecretProblem(host: GitHost, file: string): Promise<F
   };
 }
 
-/** Judges each value, since a SOPS rule may have left `data` or `stringData` out. */
-function clearSecretsIn(path: string): readonly string[] {
-  const isClear = (value: string): boolean =>
-    value !== '' && ![value, Buffer.from(value, 'base64').toString()].some((text) => text.startsWith('ENC['));
+/** A bundle without a `sops` block is in the clear by its owner's choice, and each use of it warns. */
+function bundleFindings({ cwd }: GitHost, cluster: Cluster): readonly Finding[] {
+  const text = textOrEmpty(resolve(cwd, cluster.secrets));
+  const readable = isSopsText(text) ? readableSecrets(text) : [];
+  if (readable.length === 0) return [];
+  const problem = {
+    ...byRule('plaintext-bundle'),
+    message: falseEncryptionText(cluster.secrets, readable),
+    hint: `Run \`ichor secrets encrypt ${shellWord(cluster.secrets)}\`. It repairs the file, and says what to rotate.`,
+  };
+  return [findingAt(cluster, problem, ['secrets'])];
+}
+
+function textOrEmpty(path: string): string {
   try {
-    return readManifests(readTextFile(path, path), path)
-      .filter((object) => secretDataOf(object).some(isClear))
-      .map(({ metadata }) => metadata.name);
+    return readTextFile(path, path);
   } catch {
-    // It is encrypted whole, or else missing or invalid, which other rules report.
-    return [];
+    // It is binary or missing, which other rules report.
+    return '';
   }
 }
 

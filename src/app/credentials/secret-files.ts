@@ -8,18 +8,7 @@ import type { SecretResolverOptions } from '../../secrets/reference.ts';
 import { decryptSops, isSopsText } from '../../secrets/sops/file.ts';
 import type { ManifestSource } from '../../spec/secret-sources.ts';
 import type { Host } from '../environment/host.ts';
-
-/** Keys that describe a repository or an account, and certificates. Their values, such as `git`, must stay readable. */
-const PUBLIC_KEYS: ReadonlySet<string> = new Set([
-  'username',
-  'type',
-  'name',
-  'namespace',
-  'project',
-  'known_hosts',
-  'ca.crt',
-  'tls.crt',
-]);
+import { PUBLIC_KEYS } from '../../secrets/readable.ts';
 
 export async function readManifestFile(
   { cwd, redactor }: Pick<Host, 'cwd' | 'redactor'>,
@@ -39,7 +28,7 @@ export async function readManifestFile(
 }
 
 /** The values of a Secret that are not public, as they stand under `data`. Empty for any other kind. */
-export function secretDataOf(object: Manifest): readonly string[] {
+function secretDataOf(object: Manifest): readonly string[] {
   if (object.kind !== 'Secret') return [];
   return Object.entries(texts(object, 'data')).flatMap(([key, value]) => (PUBLIC_KEYS.has(key) ? [] : value));
 }

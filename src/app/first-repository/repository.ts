@@ -18,10 +18,12 @@ import type { AddressPool } from './address-pool.ts';
 import { FLUX_SECRETS_FILE, type GitOpsSettings } from './gitops-block.ts';
 import { APP_SECRET_FILE, appSecret, KUBERNETES_FOLDER, manifestFiles } from './manifests.ts';
 import { generateDeployKey } from './ssh-keys.ts';
+import { warnIfNoKeyOpens } from '../credentials/lockout.ts';
+import { requireSealed } from '../../secrets/readable.ts';
+import { SECRET_VALUES_RULE } from '../../secrets/sops/rules.ts';
 
 const RULES_FILE = '.sops.yaml';
 const PUBLIC_KEY_FILE = 'flux-deploy-key.pub';
-const SECRET_VALUES = { key: 'encrypted_regex', value: '^(data|stringData)$' } as const;
 
 export interface RepositoryRequest extends GitOpsSettings {
   readonly cluster: Pick<Cluster, 'name' | 'file' | 'secrets'>;
@@ -72,9 +74,9 @@ export async function draftRepository(host: Host, request: RepositoryRequest): P
     ...(access.kind === 'token' && { token: access.token }),
   };
   const secretsText = Object.entries(secrets).map(([name, value]) => `${name}: ${JSON.stringify(value)}\n`);
-  const encrypted = (file: string, text: string, encryption: SopsEncryption): Promise<string> =>
-    encryptSops(text, encryption, { file, now: wallClock.date(), random: host.random });
-  const shared = { recipients: [...owners, flux.recipient], rule: SECRET_VALUES };
+  const encrypted = async (file: string, text: string, encryption: SopsEncryption): Promise<string> =>
+    requireSealed(await encryptSops(text, encryption, { file, now: wallClock.date(), random: host.random }), file);
+  const shared = { recipients: [...owners, flux.recipient], rule: SECRET_VALUES_RULE };
   const example = appSecret(Buffer.from(host.random.bytes(16)).toString('hex'));
   const rules = nearestRules(resolve(host.cwd, folder));
   const ownRenovateConfig = RENOVATE_FILES.map((name) => join(folder, checkout, name)).find((path) =>
@@ -98,13 +100,15 @@ export async function draftRepository(host: Host, request: RepositoryRequest): P
   };
 }
 
-export async function writeRepository({ cwd }: Pick<Host, 'cwd'>, { files }: FirstRepository): Promise<void> {
+export async function writeRepository(host: Host, { files }: FirstRepository): Promise<void> {
+  const { cwd } = host;
   for (const [path, text] of files) {
     await makeFolder(dirname(resolve(cwd, path)), { hint: 'Check the permissions of the folder.' });
     if (!(await createFile(resolve(cwd, path), text)))
       throw new IchorError('refused', `${path} already exists, so the repository is incomplete`, {
         hint: 'Remove the files that were written, and run the command again.',
       });
+    if (path.endsWith(FLUX_SECRETS_FILE)) await warnIfNoKeyOpens(host, path);
   }
 }
 
@@ -127,7 +131,7 @@ function nearestRules(folder: string): string | undefined {
 function appRule(folder: string, recipients: readonly string[]): string {
   return [
     `  - path_regex: ${JSON.stringify(`^${folder.replaceAll(/[$()*+.?[\\\]^{|}]/g, String.raw`\$&`)}/`)}`,
-    `    ${SECRET_VALUES.key}: "${SECRET_VALUES.value}"`,
+    `    ${SECRET_VALUES_RULE.key}: "${SECRET_VALUES_RULE.value}"`,
     `    age: ${recipients.join(',')}`,
   ].join('\n');
 }

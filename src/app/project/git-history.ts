@@ -46,6 +46,14 @@ export function gitHistories(host: GitHost): OpenGitHistory {
   };
 }
 
+/** Returns Git's output, or undefined if it answers "no" by exit code 1. Throws if Git fails. */
+export type RunGit = (...args: readonly string[]) => string | undefined;
+
+/** For a question about the files of the clone that contains `folder`. The answer is unknown if `question` throws. */
+export function askGit<T>(host: GitHost, folder: string, question: (git: RunGit) => T): GitAnswer<T> {
+  return new LocalHistory(host, folder).ask(question);
+}
+
 class LocalHistory implements GitHistory {
   readonly id: string;
   readonly #host: GitHost;
@@ -141,6 +149,10 @@ class LocalHistory implements GitHistory {
     return files
       .map((file) => realPathOf(resolve(this.#host.cwd, file)))
       .filter((path) => isWithin(this.#root ?? this.#folder, path));
+  }
+
+  ask<T>(question: (git: RunGit) => T): GitAnswer<T> {
+    return answer(() => question((...args) => this.#git(...args)));
   }
 
   #remotes(): GitClone['remotes'] {

@@ -21,7 +21,7 @@ export async function runCheck(this: IchorContext, flags: CheckFlags): Promise<v
     ...linted,
     ...(isValid ? await validateConfigs(this, cluster) : await lintConfigsOnly(understood)),
     ...(await expiryFindings(understood)),
-    ...(await chainSecretFindings(this, understood)),
+    ...(await secretFindings(this, understood)),
     ...(await checkoutFindings(this, cluster)),
   ]);
   // Skip the live check if the file has errors, since it could contact the wrong machines.
@@ -72,8 +72,8 @@ async function expiryFindings(cluster: Cluster | undefined): Promise<readonly Fi
   return featureExpiryFindings(cluster, wallClock.date());
 }
 
-async function chainSecretFindings(context: IchorContext, cluster: Cluster | undefined): Promise<readonly Finding[]> {
-  if (cluster?.bootstrap === undefined) return [];
+async function secretFindings(context: IchorContext, cluster: Cluster | undefined): Promise<readonly Finding[]> {
+  if (cluster === undefined) return [];
   const { clearSecretFindings } = await import('../../app/credentials/clear-secrets.ts');
   return clearSecretFindings(context, cluster);
 }

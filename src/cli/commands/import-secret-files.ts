@@ -7,13 +7,14 @@ import { counted } from '../../base/plural.ts';
 import { wallClock } from '../../base/system.ts';
 import { createBundle } from '../../secrets/bundle-file.ts';
 import { createPrivateFile, readOptionalFile } from '../../secrets/private-file.ts';
-import { createRedactor } from '../../secrets/redact.ts';
 import { findCreationRule } from '../../secrets/sops/creation-rules.ts';
 import { encryptSops, type SopsEncryption } from '../../secrets/sops/file.ts';
 import type { SecretVariable } from '../../spec/import/secret-variables.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
 import type { IchorContext } from '../context.ts';
 import { say } from '../output.ts';
+import { requireSealed } from '../../secrets/readable.ts';
+import { warnIfNoKeyOpens } from '../../app/credentials/lockout.ts';
 
 /** The file for secrets that are not part of the bundle format. */
 export const VARIABLES_FILE = 'variables.sops.yaml';
@@ -56,6 +57,7 @@ export async function writeSecretFiles(
     ...(age !== undefined && { protection: { kind: 'recipients', recipients: age } }),
   });
   say(context, `Wrote the secrets bundle to ${file}, encrypted.`);
+  await warnIfNoKeyOpens(context, file);
   if (others !== undefined) await writeEncryptedFile(context, beside, { text: others, count: variables.length });
 }
 
@@ -83,6 +85,7 @@ async function writeEncryptedFile(
 ): Promise<void> {
   if (!(await createPrivateFile(resolve(context.cwd, file), text))) throw alreadyExistsError(file);
   say(context, `Wrote ${counted(count, 'secret')} to ${file}, encrypted.`);
+  await warnIfNoKeyOpens(context, file);
 }
 
 async function encryptVariables(
@@ -95,10 +98,7 @@ async function encryptVariables(
   const rule = await ruleFor(context, target);
   const values = stringify(Object.fromEntries(variables.map(({ name, value }) => [name, value])));
   const text = await encryptSops(values, rule, { file, now: wallClock.date(), random: context.random });
-  if (!createRedactor(variables.map(({ value = '' }) => value)).holdsSecret(text)) return text;
-  throw new IchorError('refused', `the rule in .sops.yaml for ${file} would leave some secrets in the clear`, {
-    hint: 'Remove encrypted_regex and similar keys from the rule, so that it encrypts everything.',
-  });
+  return requireSealed(text, file, { isSecret: () => true });
 }
 
 async function ruleFor(context: IchorContext, { file, age }: SecretsTarget): Promise<SopsEncryption> {

@@ -20,6 +20,7 @@ import type { IchorContext } from '../context.ts';
 import { print, say } from '../output.ts';
 import type { Prompts } from './prompts.ts';
 import { choosePool, type GitSource } from './repository-questions.ts';
+import { readableSecrets } from '../../secrets/readable.ts';
 
 export interface RepositoryOrder {
   readonly file: string;
@@ -97,7 +98,8 @@ function isBeside({ cwd }: IchorContext, file: string, path: string): boolean {
 function gitCommands(context: IchorContext, drafted: DraftedRepository): readonly string[] {
   const { file, secrets } = drafted.cluster;
   const schema = join(dirname(file), SCHEMA_FILE);
-  const isEncrypted = isSopsText(readTextFileIfThere(resolve(context.cwd, secrets), secrets) ?? '');
+  const bundle = readTextFileIfThere(resolve(context.cwd, secrets), secrets) ?? '';
+  const isEncrypted = isSopsText(bundle) && readableSecrets(bundle).length === 0;
   return drafted.commandsFor([
     file,
     ...(existsSync(resolve(context.cwd, schema)) ? [schema] : []),

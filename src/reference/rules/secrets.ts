@@ -31,6 +31,11 @@ export const SECRET_RULES = {
   ],
   'bundle-not-yet-valid': ['error', 'A CA certificate is not valid yet.', "Check this computer's clock."],
   'bundle-token': ['error', 'A join token is malformed.', 'Restore the bundle, or run `ichor secrets import`.'],
+  'history-not-checked': [
+    'notice',
+    'Git cannot say whether a file was ever committed in the clear.',
+    'Run the check in a complete clone.',
+  ],
   'not-encrypted': [
     'error',
     'A file is named like an encrypted one, but is plain text.',
@@ -41,7 +46,12 @@ export const SECRET_RULES = {
     'A file in Git has a Tailscale key.',
     'Encrypt the file. If it was pushed, revoke the key.',
   ],
-  'plaintext-bundle': ['warning', 'The secrets bundle is not encrypted.', 'Run `ichor secrets encrypt`.', 'advice'],
+  'plaintext-bundle': [
+    'warning',
+    'The secrets bundle is not encrypted, or its SOPS rule has left a secret readable.',
+    'Run `ichor secrets encrypt`.',
+    'advice',
+  ],
   'plaintext-encryption-secret': [
     'error',
     'A file in Git has the key that encrypts Secrets in etcd.',
@@ -53,10 +63,21 @@ export const SECRET_RULES = {
     'Remove the file. If it was pushed, change the identity.',
   ],
   'plaintext-key': ['error', 'A file in Git has a private key.', 'Encrypt the file. If it was pushed, change the key.'],
+  'plaintext-secret': [
+    'error',
+    'A Kubernetes Secret, a bundle or a SOPS file in Git has a readable secret value.',
+    'Run `ichor secrets encrypt`. If the file was pushed, change the value.',
+  ],
   'plaintext-token': [
     'error',
     'A file in Git has a Talos or Kubernetes join token.',
     'Encrypt the file. If it was pushed, change the token.',
+  ],
+  'secret-in-history': [
+    'warning',
+    'A commit has a secret in the clear that is still in use.',
+    'Rotate the secrets that the finding names.',
+    'advice',
   ],
   'sops-rules': [
     'error or warning',

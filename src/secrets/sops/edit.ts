@@ -3,7 +3,17 @@
  */
 import { IchorError } from '../../base/errors.ts';
 import { readSopsDocument, type Collection, type Leaf } from './document.ts';
-import { encryptLeaf, requireMatcher, resealSops, type MacLeaf, type OpenedSops, type SopsContext } from './file.ts';
+import {
+  encryptLeaf,
+  encryptValues,
+  plainText,
+  requireMatcher,
+  resealSops,
+  type MacLeaf,
+  type OpenedSops,
+  type SopsContext,
+} from './file.ts';
+import type { EncryptionRule } from './rules.ts';
 import { applySplices, plainScalar, type Splice } from './splice.ts';
 import { valueOf, type SopsValue } from './value.ts';
 
@@ -55,6 +65,27 @@ export function replaceSopsContent(opened: OpenedSops, plain: string, context: S
     leaves,
     context,
   );
+}
+
+/** Encrypts the file by another rule, under the same data key. Every key that could decrypt it still can, even PGP and KMS. */
+export function changeRule(opened: OpenedSops, rule: EncryptionRule, context: SopsContext): string {
+  const { file, document, metadata, dataKey } = opened;
+  if (document.collections[0]?.isFlow !== false)
+    throw new IchorError('invalid-input', `${file} is JSON, which Ichor can read but not write`, {
+      hint: 'Nothing was changed. Decrypt it with sops, and encrypt it again without encrypted_regex or a similar option.',
+    });
+  const isEncrypted = requireMatcher(rule, file);
+  const plain = readSopsDocument(plainText(opened), file);
+  const block = opened.text
+    .slice(document.metadata?.start, document.metadata?.end)
+    .replace(new RegExp(String.raw`^( +)${metadata.rule.key}:[^\n]*\n?(?:\1 [^\n]*\n)*`, 'm'), '')
+    .replace(
+      /^( +)mac: .*$/m,
+      (line, indent: string) => `${line}\n${indent}${rule.key}: ${JSON.stringify(rule.value)}`,
+    );
+  const text = encryptValues(plain, isEncrypted, dataKey, context) + block;
+  const leaves = plain.leaves.map(({ value, path }) => ({ value, isEncrypted: isEncrypted(path) }));
+  return resealSops({ ...opened, text, document: readSopsDocument(text, file) }, [], leaves, context);
 }
 
 /** The leaves that the MAC covers. Comments stored as list items do not count. */

@@ -44,6 +44,7 @@ export interface OpenedLeaf {
   readonly isEncrypted: boolean;
 }
 
+/** True if the text has the format of SOPS. Only `readableSecrets` says whether its secrets are encrypted. */
 export function isSopsText(text: string): boolean {
   return /^(?:sops:|\s*"sops"\s*:)/m.test(text) && /ENC\[AES256_GCM,|lastmodified/.test(text);
 }
@@ -63,15 +64,6 @@ export async function encryptSops(text: string, encryption: SopsEncryption, cont
   const rule = encryption.rule ?? DEFAULT_RULE;
   const isEncrypted = requireMatcher(rule, context.file);
   const dataKey = context.random.bytes(32);
-  const splices: Splice[] = [];
-  for (const leaf of document.leaves) {
-    if (isEncrypted(leaf.path) && !isEmpty(leaf.value))
-      splices.push(encryptLeaf(leaf, leaf.value, dataKey, context.random));
-  }
-  for (const comment of document.comments) {
-    if (isEncrypted(comment.path) && comment.text !== '')
-      splices.push(encryptComment(comment, dataKey, context.random));
-  }
   const metadata: SopsMetadata = {
     age: await wrapKey(dataKey, encryption.recipients),
     otherKeys: [],
@@ -87,8 +79,27 @@ export async function encryptSops(text: string, encryption: SopsEncryption, cont
     ),
     version: SOPS_VERSION,
   };
-  const body = applySplices(text, splices);
-  return `${body.endsWith('\n') ? body : `${body}\n`}${renderMetadata(metadata)}`;
+  return encryptValues(document, isEncrypted, dataKey, context) + renderMetadata(metadata);
+}
+
+/** The text of a plain document with its values and comments encrypted. It ends in a newline, and has no sops block. */
+export function encryptValues(
+  document: SopsDocument,
+  isEncrypted: (path: readonly string[]) => boolean,
+  dataKey: Uint8Array,
+  context: SopsContext,
+): string {
+  const splices: Splice[] = [];
+  for (const leaf of document.leaves) {
+    if (isEncrypted(leaf.path) && !isEmpty(leaf.value))
+      splices.push(encryptLeaf(leaf, leaf.value, dataKey, context.random));
+  }
+  for (const comment of document.comments) {
+    if (isEncrypted(comment.path) && comment.text !== '')
+      splices.push(encryptComment(comment, dataKey, context.random));
+  }
+  const body = applySplices(document.text, splices);
+  return body.endsWith('\n') ? body : `${body}\n`;
 }
 
 /** Decrypts the file and verifies its MAC. If no key matches, the error lists the recipients and the key sources that were searched. */
@@ -130,7 +141,7 @@ async function openDocuments(
 }
 
 /** The text in the clear, without the sops block. */
-function plainText(opened: OpenedSops): string {
+export function plainText(opened: OpenedSops): string {
   const { document, dataKey, text } = opened;
   const splices: Splice[] = [];
   for (const { leaf, value, isEncrypted } of opened.values) {

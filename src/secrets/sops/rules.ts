@@ -22,6 +22,9 @@ export interface EncryptionRule {
 /** The default of SOPS. */
 export const DEFAULT_RULE: EncryptionRule = { key: 'unencrypted_suffix', value: '_unencrypted' };
 
+/** Encrypts the values of Kubernetes Secrets, and leaves their names readable. */
+export const SECRET_VALUES_RULE: EncryptionRule = { key: 'encrypted_regex', value: '^(data|stringData)$' };
+
 /** Returns a function that tests whether a key path is encrypted. Undefined for comment-based rules, which do not depend on keys. */
 export function ruleMatcher(rule: EncryptionRule): ((path: readonly string[]) => boolean) | undefined {
   switch (rule.key) {

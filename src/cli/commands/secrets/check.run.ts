@@ -18,6 +18,8 @@ import { stdoutColours, printJson, printProse } from '../../output.ts';
 import { countFindings, renderFindings } from '../../terminal/findings.ts';
 import { readAs } from '../../../app/project/other-files.ts';
 import { BUNDLE_KIND } from '../../../spec/other-file.ts';
+import { leakFindings } from '../../../app/credentials/committed-secrets.ts';
+import { renderBundle } from '../../../secrets/bundle.ts';
 
 const run = promisify(execFile);
 const MAX_GIT_BYTES = 64 * 1024 * 1024;
@@ -62,7 +64,11 @@ async function bundleFindings(context: IchorContext, file: string): Promise<read
   const plain: readonly Finding[] = isEncrypted
     ? []
     : warnings.map((message) => ({ ...byRule('plaintext-bundle'), message }));
-  return [...checkBundle(bundle, { now: wallClock.date() }), ...plain];
+  return [
+    ...checkBundle(bundle, { now: wallClock.date() }),
+    ...plain,
+    ...leakFindings(context, file, renderBundle(bundle)),
+  ];
 }
 
 function createGitRunner(context: IchorContext): (args: readonly string[]) => Promise<string> {

@@ -18,13 +18,25 @@ import { namedFileOf, say } from '../../output.ts';
 import { safeText } from '../../terminal/safe-text.ts';
 import type { CipherFlags } from './route.ts';
 import { shellWord } from '../../../base/shell-word.ts';
+import { warnIfNoKeyOpens } from '../../../app/credentials/lockout.ts';
+import { leakFindings } from '../../../app/credentials/committed-secrets.ts';
+import { listSecrets } from '../../../secrets/readable.ts';
 
 export async function runEncrypt(this: IchorContext, flags: CipherFlags, file: string): Promise<void> {
-  const { form, recipients } = await encryptFile(newFileOptions(this, file, flags));
+  const options = { ...newFileOptions(this, file, flags), identities: identitiesOf(this) };
+  const { form, recipients, plain, leftReadable = [] } = await encryptFile(options);
   say(
     this,
     `${file}: encrypted (${form}) for ${recipients.join(', ')}. Unencrypted copies in Git or in backups remain, so rotate any secret that was ever committed.`,
   );
+  if (leftReadable.length > 0)
+    say(
+      this,
+      `The rule in .sops.yaml leaves these values readable: ${listSecrets(leftReadable.map((what) => ({ what })))}.`,
+    );
+  for (const { severity, message, hint } of plain === undefined ? [] : leakFindings(this, file, plain))
+    say(this, `${severity}: ${message}\n  hint: ${hint}`);
+  await warnIfNoKeyOpens(this, file, recipients);
 }
 
 export async function runDecrypt(this: IchorContext, flags: { readonly to?: string }, file: string): Promise<void> {
@@ -49,6 +61,7 @@ export async function runRotate(this: IchorContext, flags: CipherFlags, file: st
     this,
     `${file}: encrypted again for ${recipients.join(', ')}. Its secrets are the same; after a leak, \`ichor rotate all\` replaces those of the cluster.`,
   );
+  await warnIfNoKeyOpens(this, file, recipients);
   if (unlisted.length > 0)
     say(
       this,
@@ -64,6 +77,7 @@ export async function runRecipients(this: IchorContext, flags: CipherFlags, file
       ? `${file}: recipients changed. Former recipients may still have a copy of its content.`
       : `${file} already has these recipients.`,
   );
+  if (isChanged) await warnIfNoKeyOpens(this, file);
 }
 
 export async function runSet(this: IchorContext, _flags: object, file: string, key: string): Promise<void> {
@@ -75,8 +89,10 @@ export async function runSet(this: IchorContext, _flags: object, file: string, k
   const recipientHint = 'Write a .sops.yaml, or run this in the folder of a cluster.yaml whose bundle is encrypted.';
   const options = { ...newFileOptions(this, file, {}), recipientHint, identities: identitiesOf(this) };
   const recipients = await createFileWithValue(options, key.split('.'), value);
-  if (recipients !== undefined)
-    return say(this, `${file}: created with ${key}, encrypted for ${recipients.join(', ')}.`);
+  if (recipients !== undefined) {
+    say(this, `${file}: created with ${key}, encrypted for ${recipients.join(', ')}.`);
+    return warnIfNoKeyOpens(this, file, recipients);
+  }
   await setFileValue(options, key.split('.'), value);
   say(this, `${file}: ${key} set.`);
 }

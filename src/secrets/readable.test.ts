@@ -1,0 +1,53 @@
+import { expect, test } from 'vitest';
+import { readableSecrets } from './readable.ts';
+
+const SEALED = '"ENC[AES256_GCM,data:AA==,iv:AA==,tag:AA==,type:str]"';
+const SOPS = '\nsops: { lastmodified: "2026-01-01T00:00:00Z" }\n';
+const secret = (rest: string): string => `apiVersion: v1\nkind: Secret\n${rest}\n`;
+const keysIn = (text: string, file = 'a.yaml') => readableSecrets(text, { file }).map(({ key }) => key);
+const ARGO = 'metadata: { labels: { argocd.argoproj.io/secret-type: repository } }\n';
+
+test.each([
+  [secret('stringData: { a: hunter2, username: me }'), 'stringData.a'],
+  [secret('stringData: { pin: 1234 }'), 'stringData.pin'],
+  [secret('stringData: { a: $ecret }'), 'stringData.a'],
+  [secret('stringData: { a: "postgres://me:hunter2@${HOST}" }'), 'stringData.a'],
+  [secret('stringData: { url: https://hooks.example/T0/B0 }'), 'stringData.url'],
+  [secret(`${ARGO}stringData: { url: "https://me:hunter2@git.example/a" }`), 'stringData.url'],
+  [secret('x: &x { a: hunter2 }\nstringData: { <<: *x }'), 'stringData.a'],
+  [`kind: Namespace\n---\n${secret('data: { a: aHVudGVyMg== }')}`, 'data.a'],
+  ['{"kind": "List", "items": [{"kind": "Secret", "data": {"a": "aHVudGVyMg=="}}]}', 'data.a'],
+  [`kind: ${SEALED}\nstringData: { a: hunter2 }${SOPS}`, 'stringData.a'],
+  [`data: ${SEALED}\nauth: { password: hunter2 }${SOPS}`, 'auth.password'],
+  [`data: ${SEALED}\nenv: [{ name: DB_PASS, value: hunter2 }]${SOPS}`, 'env.value'],
+  [`dsn: hunter2${SOPS}`, 'dsn'],
+  [`cluster: { id: a, secret: b }\ntrustdinfo: { token: ${SEALED} }\ncerts: {}${SOPS}`, 'cluster.secret'],
+])('%j has %s in the clear', (text, key) => {
+  expect(keysIn(text)).toEqual([key]);
+});
+
+test.each([
+  ...[
+    '',
+    '${A}',
+    'a://me:${A}@b',
+    '{{ .a }}',
+    '<path:a/b#c>',
+    'op://a/b',
+    'ref+vault://a',
+    'YOUR_TOKEN',
+    'changeme',
+  ].flatMap((value) => [secret(`stringData: { a: "${value}" }`), secret(`data: { a: "${btoa(value)}" }`)]),
+  secret('data:\n  a: {{ .Values.a | b64enc }}'),
+  secret('data:\n{{- if .Values.a }}\n  a: {{ .Values.a }}\n{{- end }}'),
+  secret(`${ARGO}stringData: { url: "ssh://git@git.example/a", enableOCI: "true" }`),
+  'kind: ConfigMap\ndata: { a: Secret }',
+  `replicas: 2\nexistingSecret: db\nmountToken: false\npassword: ${SEALED}${SOPS}`,
+  `kind: Service\nspec: { type: NodePort }${SOPS}`,
+])('%j has no readable secret', (text) => {
+  expect(keysIn(text)).toEqual([]);
+});
+
+test('a Secret in a README is an example', () => {
+  expect(keysIn(secret('stringData: { a: hunter2 }'), 'README.md')).toEqual([]);
+});
