@@ -123,6 +123,7 @@ export const OUTPUTS = {
         hostKeys: z.array(text).optional(),
         missingRule: z.looseObject({ file: text, rule: text }).optional(),
         commands: z.array(text),
+        warnings: z.array(text).optional(),
       })
       .optional(),
   }),

@@ -62,7 +62,7 @@ export function localManifests(cluster: Cluster): readonly { readonly place: str
   return [...manifests, ...secrets.map(({ file }, index) => ({ place: file, path: ['bootstrap', 'secrets', index] }))];
 }
 
-function localChartsOf(cluster: Cluster): readonly string[] {
+export function localChartsOf(cluster: Cluster): readonly string[] {
   const chart = installedCni(cluster)?.chart;
   const ofCni = chart !== undefined && chart.repository === undefined && isLocal(chart.name) ? [chart.name] : [];
   const mirrors = [

@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { parse, parseAllDocuments } from 'yaml';
 import type { Prompts } from '../../src/cli/onboarding/prompts.ts';
-import { recipientOf } from '../../src/secrets/age.ts';
+import { generateIdentity, recipientOf } from '../../src/secrets/age.ts';
 import { decryptSops } from '../../src/secrets/sops/file.ts';
 import { CommandFolder, runInProcess } from '../support/cli-in-process.ts';
 import { fileOf } from '../support/cluster-shape.ts';
@@ -102,6 +102,9 @@ test.each<[string, Record<string, string>, number, string]>([
   [`--repo ${HTTPS}`, {}, 1, '--token-file'],
   [`--repo https://me:${TOKEN}@git.example/ops`, {}, 1, 'contains a password'],
   [`--repo https://ghp_${TOKEN}@github.com/me/ops`, {}, 1, 'contains a password'],
+  [`--repo https://${TOKEN}@git.example/me/ops --token-file -`, {}, 1, 'contains a password'],
+  [`--repo https://${'0a'.repeat(20)}@git.example/me/ops --token-file -`, {}, 1, 'contains a password'],
+  ['--repo https://github.com/me/ops?tab=readme --public', {}, 1, 'a page in the repository'],
   [`--repo ${HTTPS} --token-file ${TOKEN}`, {}, 1, '--token-file'],
   ['--repo github.com/me/ops', {}, 1, 'not the URL'],
   ['--repo https://github.com/', {}, 1, 'names no repository'],
@@ -141,7 +144,9 @@ test('a cluster in a subfolder of a clone uses its branch and remote, and leaves
   clone.git('checkout', '-q', '-b', 'trunk');
   clone.git('remote', 'add', 'home', 'git@git.example:me/ops.git');
 
-  const { repository } = JSON.parse(await ichor(`init ${PUBLIC} -o json a.b/cluster.yaml`));
+  const { repository } = JSON.parse(
+    (await ichor(`init ${PUBLIC} -o json a.b/cluster.yaml`)).split('warning: no key')[0] ?? '',
+  );
 
   expect(parse(read('a.b/cluster.yaml')).gitops.flux).toMatchObject({
     revision: 'trunk',
@@ -159,6 +164,34 @@ test('a cluster in a subfolder of a clone uses its branch and remote, and leaves
   ]);
   expect(read('.sops.yaml')).toBe(rules);
   expect(['a.b/.sops.yaml', 'renovate.json'].filter((name) => existsSync(path(name)))).toEqual([]);
+});
+
+test('beside an existing .sops.yaml, Flux can open a new Secret', async () => {
+  const { identity, recipient } = await generateIdentity();
+  const rules = `creation_rules: [{ age: ${recipient} }]`;
+  const { ichor, open, read, path } = project({ 'cluster.yaml': EXISTING, '.sops.yaml': rules });
+  await ichor(`init ${PUBLIC}`);
+  writeFileSync(path(APP_SECRET), 'kind: Secret\nstringData:\n  a: added-later\n');
+
+  await ichor(`secrets encrypt ${APP_SECRET}`);
+
+  const { ageKey } = await open('flux.sops.yaml', identity);
+  expect((await open(APP_SECRET, ageKey)).stringData).toEqual({ a: 'added-later' });
+  expect(parse(read(APP_SECRET)).kind).toBe('Secret');
+});
+
+test.each([
+  ['git@git.example:ops.git', true],
+  ['me@git.example:repos/ops.git', true],
+  ['git@git.example:/srv/ops.git', false],
+  ['git@git.example:me/ops.git', false],
+])('%s is found in hashed known hosts, and may be below a home folder: %s', async (url, isBelowHome) => {
+  const hosts = `|1|UeEkA/JOTn1YbDVZ94ZqOnkE9RI=|Nn1bi4Jg7uiMHhwuNTlGxD5zzqE= ${HOST_KEY}`;
+  const { ichor } = project({ 'cluster.yaml': EXISTING, hosts });
+
+  const said = await ichor(`init --repo ${url} --known-hosts hosts`);
+
+  expect([said.includes(`add origin ${url}`), said.includes('Flux will fetch')]).toEqual([isBelowHome, isBelowHome]);
 });
 
 test('a repository that merely surrounds the folder is not the one to push', async () => {

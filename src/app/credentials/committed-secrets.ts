@@ -1,5 +1,6 @@
 /** Finds the secrets that the commits of a clone have in the clear. Encrypting a file does not take them out of its history. */
 import { basename, dirname, resolve } from 'node:path';
+import type { GitAnswer } from '../../base/git-history.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import { bundleSecretAt, listSecrets, readableSecrets } from '../../secrets/readable.ts';
 import { writtenObjects } from '../../secrets/written-values.ts';
@@ -44,6 +45,16 @@ export function leakFindings(host: Host, file: string, plain: string): readonly 
   if (answer.kind === 'known') return answer.value.length === 0 ? [] : [leakFinding(file, answer.value, isBundle)];
   const message = `Ichor could not check whether ${basename(file)} was ever committed in the clear: ${answer.why}`;
   return [{ ...byRule('history-not-checked'), message, hint: 'If it was, rotate its secrets.' }];
+}
+
+/** The files that have a readable secret in one of `commits`, which are arguments of `git log`. */
+export function committedInClear(host: Host, root: string, commits: readonly string[]): GitAnswer<readonly string[]> {
+  return askGit(host, root, (git) => {
+    const leaking = versionsIn(git, [...commits, '--']).filter(
+      ({ id, file }) => readableSecrets(git('cat-file', 'blob', id) ?? '', { file }).length > 0,
+    );
+    return [...new Set(leaking.map(({ file }) => file))];
+  });
 }
 
 function leakFinding(file: string, keys: readonly string[], isBundle: boolean): Finding {

@@ -4,8 +4,11 @@ import type { GitClone } from '../../base/git-history.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import type { Host } from '../environment/host.ts';
 import { gitHistories } from '../project/git-history.ts';
-import { realPathOf } from '../project/repository.ts';
+import { findRepositoryRoot, realPathOf } from '../project/repository.ts';
 import { isSameRepository, type RepositoryUrl } from './repository-url.ts';
+import { committedInClear } from '../credentials/committed-secrets.ts';
+
+export type WithheldPush = Readonly<Record<'why' | 'hint', string>>;
 
 export interface Placement {
   /** The repository's root, relative to the cluster file's folder. */
@@ -13,6 +16,8 @@ export interface Placement {
   /** The way back from there: empty, or ending in a slash. */
   readonly prefix: string;
   readonly branch: string;
+  /** Why the commands have no push, and what to do instead. */
+  readonly withheldPush?: WithheldPush;
   /** What the user types to commit and push these paths. Both are relative to the working directory. */
   readonly commandsFor: (paths: readonly string[]) => readonly string[];
 }
@@ -27,21 +32,70 @@ export function placeRepository(host: Host, folder: string, repository: Reposito
   const isMeant = (one: GitClone): boolean =>
     one.root === own || one.hasFolder || remoteOf(one) !== undefined || (one.root === cwd && !one.hasCommit);
   const clone = answer.kind === 'known' && isMeant(answer.value) ? answer.value : undefined;
-  const { root = own, branch = 'main', remotes = {} } = clone ?? {};
+  const { root = own, branch = 'main' } = clone ?? {};
   const known = clone && remoteOf(clone);
-  const remote = known ?? ('origin' in remotes ? 'flux' : 'origin');
+  const isUnread = answer.kind === 'unknown' && findRepositoryRoot(own) === own;
+  const withheldPush = isUnread ? unreadHistory(answer.why) : clone && objectionToPush(host, clone, known);
   const git = own === cwd ? 'git' : `git -C ${shellWord(folder)}`;
   return {
     checkout: slashed(relative(own, root)) || '.',
     prefix: root === own ? '' : `${slashed(relative(root, own))}/`,
     branch,
-    commandsFor: (paths) => [
-      ...(clone === undefined ? [`${git} init -b main`] : []),
-      ...(known === undefined ? [`${git} remote add ${remote} ${shellWord(repository.url)}`] : []),
-      `${git} add ${paths.map((path) => shellWord(relative(resolve(host.cwd, folder), resolve(host.cwd, path)))).join(' ')}`,
-      `${git} commit -m "Add Flux and a first application"`,
-      `${git} push -u ${shellWord(remote)} ${shellWord(branch)}`,
-    ],
+    ...(withheldPush && { withheldPush }),
+    commandsFor(paths) {
+      const words = paths
+        .map((path) => relative(resolve(host.cwd, folder), resolve(host.cwd, path)))
+        .map((path) => shellWord(path.replace(/^[-:]/, './$&')))
+        .join(' ');
+      const isNew = clone === undefined && !isUnread;
+      // Without paths, the commit would also take whatever is staged already.
+      const commit = [
+        `${git} add ${words}`,
+        `${git} commit -m "Add Flux and a first application"${isNew ? '' : ` ${words}`}`,
+      ];
+      if (withheldPush !== undefined) return commit;
+      return [
+        ...(isNew ? [`${git} init -b main`] : []),
+        ...(known === undefined
+          ? [`${git} remote add origin ${shellWord(repository.belowHome ?? repository.url)}`]
+          : []),
+        ...commit,
+        `${git} push -u ${shellWord(known ?? 'origin')} ${shellWord(branch)}`,
+      ];
+    },
+  };
+}
+
+const FRESH_START =
+  'copy the files of the `git add` line to the same paths in a new clone of the repository, and push from there';
+
+/** A push sends every commit that the server lacks. `remote` is the one that has the repository's URL. */
+function objectionToPush(host: Host, clone: GitClone, remote: string | undefined): WithheldPush | undefined {
+  if (remote === undefined) {
+    const hint = `If the repository's readers may see all of this clone, add the remote and push. Otherwise ${FRESH_START}.`;
+    if (clone.hasCommit)
+      return { why: 'this clone has no remote with that URL, and a push would publish its whole history', hint };
+    return 'origin' in clone.remotes ? { why: 'the `origin` of this clone is another repository', hint } : undefined;
+  }
+  if (!clone.hasCommit) return undefined;
+  if (clone.branch === undefined)
+    return {
+      why: 'this clone is on no branch',
+      hint: 'Switch to `main`, which Flux will sync, before you commit and push.',
+    };
+  const found = committedInClear(host, clone.root, ['HEAD', '--not', `--remotes=${remote}`]);
+  if (found.kind === 'unknown') return unreadHistory(found.why);
+  if (found.value.length === 0) return undefined;
+  return {
+    why: `commits that are not pushed yet have secrets in the clear, in ${found.value.join(', ')}`,
+    hint: `Remove those files from the history, or ${FRESH_START}.`,
+  };
+}
+
+function unreadHistory(why: string): WithheldPush {
+  return {
+    why: `the history that it would publish could not be checked: ${why}`,
+    hint: `Push if no commit has a secret. Otherwise ${FRESH_START}.`,
   };
 }
 

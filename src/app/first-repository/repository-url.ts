@@ -11,9 +11,20 @@ export interface RepositoryUrl {
   /** `me/ops`, without `.git`. */
   readonly path: string;
   readonly username: string;
+  /** The text as given, if its path may start at a home folder. `url` cannot say that: Flux sends `/~/` unchanged (go-git issue 430). */
+  readonly belowHome?: string;
 }
 
 const FORMS = 'Write it as git@HOST:PATH, ssh://git@HOST/PATH or https://HOST/PATH.';
+
+/** Servers also take a token in place of the user's name. Those of Gitea, Forgejo and Azure DevOps have no prefix. */
+const TOKEN = /^(?:gh[a-z]_|github_pat_|glpat-|gldt-|[A-Za-z\d]{32,}$)/;
+
+export function tokenInUrl(): IchorError {
+  return new IchorError('invalid-input', 'the URL of the repository contains a password or a token', {
+    hint: 'Remove it. Ichor asks for the token, or reads it from --token-file.',
+  });
+}
 
 /** No error quotes the text, which may contain a token. */
 export function parseRepositoryUrl(text: string): RepositoryUrl {
@@ -21,24 +32,36 @@ export function parseRepositoryUrl(text: string): RepositoryUrl {
   const protocol = (['ssh', 'https', 'http'] as const).find((one) => `${one}:` === parsed?.protocol);
   if (parsed === undefined || protocol === undefined || !/^[\w[][\w.:\]-]*$/.test(parsed.hostname))
     throw new IchorError('invalid-input', 'that is not the URL of a Git repository', { hint: FORMS });
-  // GitHub also takes a token in place of the user's name.
-  if (parsed.password !== '' || /^(gh[a-z]_|github_pat_|glpat-)/.test(parsed.username))
-    throw new IchorError('invalid-input', 'the URL of the repository contains a password or a token', {
-      hint: 'Remove it. Ichor asks for the token, or reads it from --token-file.',
-    });
+  if (parsed.password !== '' || TOKEN.test(parsed.username)) throw tokenInUrl();
   const path = pathOf(parsed);
-  if (path === '' || parsed.search !== '' || parsed.hash !== '')
+  if (path === '')
     throw new IchorError('invalid-input', `the URL names no repository on ${parsed.hostname}`, { hint: FORMS });
   const { hostname: host, port } = parsed;
   // GitLab's pages are below `/-/`, and a repository on GitHub has two parts.
-  if (path.includes('/-/') || (host === 'github.com' && path.split('/').length > 2))
+  if (
+    parsed.search !== '' ||
+    parsed.hash !== '' ||
+    path.includes('/-/') ||
+    (host === 'github.com' && path.split('/').length > 2)
+  )
     throw new IchorError('invalid-input', 'that is the URL of a page in the repository', {
       hint: 'Copy the URL that the server offers for cloning.',
     });
   const username = parsed.username.replaceAll('%40', '@') || 'git';
   const login = protocol === 'ssh' ? `${parsed.username || 'git'}@` : '';
   const url = `${protocol}://${login}${parsed.host}${parsed.pathname.replace(/\/+$/, '')}`;
-  return { url, protocol, host, port, path, username };
+  // A forge has a service account and paths with an owner, and takes both forms alike.
+  const isOfForge = /^(?:git|forgejo|gogs|org-\d)/.test(username) && path.includes('/') && !path.startsWith('~/');
+  const isRelative = /^[\w.-]+@[\w.-]+:[^/]/.test(text.trim()) || path.startsWith('~/');
+  return {
+    url,
+    protocol,
+    host,
+    port,
+    path,
+    username,
+    ...(protocol === 'ssh' && isRelative && !isOfForge && { belowHome: text.trim() }),
+  };
 }
 
 /** True if a remote's URL names this repository, by whichever protocol. */

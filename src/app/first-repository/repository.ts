@@ -39,7 +39,7 @@ export interface FirstRepository {
   readonly synced: string;
   /** The public half, which the Git server needs. */
   readonly deployKey?: string;
-  /** The rule that an existing `.sops.yaml` needs as its first. */
+  /** The rule that an existing `.sops.yaml` needs as its first, for the sops program: that searches from the working directory. */
   readonly missingRule?: { readonly file: string; readonly rule: string };
   /** The existing config of Renovate, which was left alone. */
   readonly ownRenovateConfig?: string;
@@ -87,6 +87,7 @@ export async function draftRepository(host: Host, request: RepositoryRequest): P
     [FLUX_SECRETS_FILE]: await encrypted(FLUX_SECRETS_FILE, secretsText.join(''), { recipients: owners }),
     ...(key && { [PUBLIC_KEY_FILE]: `${key.publicKey}\n` }),
     ...manifestFiles({ ...request, cluster: cluster.name }),
+    ...(rules !== undefined && { [join(KUBERNETES_FOLDER, RULES_FILE)]: folderRulesText(shared.recipients) }),
     [APP_SECRET_FILE]: await encrypted(APP_SECRET_FILE, example, shared),
     ...(ownRenovateConfig === undefined && { [join(checkout, 'renovate.json')]: renovateText() }),
   };
@@ -142,6 +143,15 @@ function rulesText(owners: readonly string[], withFlux: readonly string[]): stri
 ${appRule(KUBERNETES_FOLDER, withFlux)}
   # All other files, such as the Talos secrets. Flux cannot open them.
   - age: ${owners.join(',')}
+`;
+}
+
+/** Ichor takes the `.sops.yaml` that is nearest to a file, so new Secrets get Flux' key although the user's own rules lack it. */
+function folderRulesText(withFlux: readonly string[]): string {
+  return `creation_rules:
+  # The Secrets of applications. The last key is that of Flux.
+  - ${SECRET_VALUES_RULE.key}: "${SECRET_VALUES_RULE.value}"
+    age: ${withFlux.join(',')}
 `;
 }
 

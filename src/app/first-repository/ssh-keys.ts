@@ -1,5 +1,5 @@
 /** The keys with which Flux fetches over SSH: its own, and the server's. */
-import { createHash, createPrivateKey, createPublicKey } from 'node:crypto';
+import { createHash, createHmac, createPrivateKey, createPublicKey } from 'node:crypto';
 import { run } from '../../addons/git/repository.ts';
 import { IchorError, messageOf } from '../../base/errors.ts';
 import { timeoutSignal, type Random } from '../../base/system.ts';
@@ -56,7 +56,7 @@ export interface HostKey {
   readonly fingerprint: string;
 }
 
-/** The keys of the repository's server among the lines of a `known_hosts` file. Hashed names are not read. */
+/** The keys of the repository's server among the lines of a `known_hosts` file. */
 export function hostKeysIn(text: string, { host, port }: RepositoryUrl): readonly HostKey[] {
   const bare = host.replaceAll(/[[\]]/g, '').toLowerCase();
   const name = port === '' || port === '22' ? bare : `[${bare}]:${port}`;
@@ -64,11 +64,17 @@ export function hostKeysIn(text: string, { host, port }: RepositoryUrl): readonl
     .split(/\r?\n/)
     .flatMap((line) => {
       const [, names = '', type, key = ''] = /^(\S+)\s+([\w@.-]+)\s+([A-Za-z\d+/]+=*)(?:\s|$)/.exec(line.trim()) ?? [];
-      if (!names.toLowerCase().split(',').includes(name)) return [];
+      if (!names.toLowerCase().split(',').includes(name) && !isHashOf(name, names)) return [];
       const hash = createHash('sha256').update(Buffer.from(key, 'base64')).digest('base64').replaceAll('=', '');
       return { line: `${name} ${type} ${key}`, fingerprint: `${type} SHA256:${hash}` };
     })
     .toSorted((left, right) => left.line.localeCompare(right.line));
+}
+
+/** With `HashKnownHosts`, OpenSSH writes `|1|SALT|HASH` in place of a name. */
+function isHashOf(name: string, written: string): boolean {
+  const [, salt, hash] = /^\|1\|([^|]+)\|(.+)$/.exec(written) ?? [];
+  return salt !== undefined && createHmac('sha1', Buffer.from(salt, 'base64')).update(name).digest('base64') === hash;
 }
 
 const SCAN_TIMEOUT_MS = 60_000;

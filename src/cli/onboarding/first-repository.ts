@@ -1,6 +1,5 @@
 /** The part of `init` that gives a cluster its first repository: drafts the files, and tells the user what is left to do. */
-import { existsSync } from 'node:fs';
-import { dirname, isAbsolute, join, relative, resolve, sep } from 'node:path';
+import { dirname, isAbsolute, relative, resolve, sep } from 'node:path';
 import { withAnnouncements } from '../../app/first-repository/address-pool.ts';
 import { withGitOps } from '../../app/first-repository/gitops-block.ts';
 import { placeRepository, type Placement } from '../../app/first-repository/placement.ts';
@@ -11,8 +10,6 @@ import { loadFile, refuseErrors } from '../../app/project/cluster-file.ts';
 import { IchorError } from '../../base/errors.ts';
 import { optional } from '../../base/record.ts';
 import { readTextFileIfThere } from '../../base/text-file.ts';
-import { isSopsText } from '../../secrets/sops/file.ts';
-import { SCHEMA_FILE } from '../../spec/schema-url.ts';
 import { cniWants, gitOpsToolOf } from '../../spec/bootstrap/roles.ts';
 import { wantedIp, type Cluster } from '../../spec/model.ts';
 import type { InitFlags } from '../commands/init.ts';
@@ -20,7 +17,7 @@ import type { IchorContext } from '../context.ts';
 import { print, say } from '../output.ts';
 import type { Prompts } from './prompts.ts';
 import { choosePool, type GitSource } from './repository-questions.ts';
-import { readableSecrets } from '../../secrets/readable.ts';
+import { publishedFiles } from '../../app/first-repository/published-files.ts';
 
 export interface RepositoryOrder {
   readonly file: string;
@@ -35,7 +32,7 @@ export interface DraftedRepository extends FirstRepository, GitSource {
   /** The cluster file with `gitops`. */
   readonly text: string;
   readonly cluster: Cluster;
-  readonly commandsFor: Placement['commandsFor'];
+  readonly placement: Placement;
 }
 
 /** Throws unless the cluster file and its folder can take a first repository. */
@@ -72,7 +69,7 @@ export async function prepareRepository(
   const text = withGitOps(pool === undefined ? plain : withAnnouncements(plain), file, settings);
   await load(context, file, text);
   const drafted = await draftRepository(context, { ...settings, cluster, pool, recipients: flags.age });
-  return { ...drafted, ...source, text, cluster, commandsFor: settings.commandsFor };
+  return { ...drafted, ...source, text, cluster, placement: settings };
 }
 
 async function load(context: IchorContext, file: string, text: string): Promise<Cluster> {
@@ -94,18 +91,31 @@ function isBeside({ cwd }: IchorContext, file: string, path: string): boolean {
   return !isAbsolute(way) && way.split(sep)[0] !== '..';
 }
 
-/** They name each path, since `git add .` would also publish a kubeconfig or an unencrypted bundle that lies in the folder. */
-function gitCommands(context: IchorContext, drafted: DraftedRepository): readonly string[] {
-  const { file, secrets } = drafted.cluster;
-  const schema = join(dirname(file), SCHEMA_FILE);
-  const bundle = readTextFileIfThere(resolve(context.cwd, secrets), secrets) ?? '';
-  const isEncrypted = isSopsText(bundle) && readableSecrets(bundle).length === 0;
-  return drafted.commandsFor([
-    file,
-    ...(existsSync(resolve(context.cwd, schema)) ? [schema] : []),
-    ...(isEncrypted && isBeside(context, file, secrets) ? [secrets] : []),
-    ...writtenNames(drafted),
-  ]);
+interface Publication {
+  readonly commands: readonly string[];
+  /** What the commands do not do, and why. */
+  readonly warnings: readonly string[];
+}
+
+function publicationOf(context: IchorContext, drafted: DraftedRepository): Publication {
+  const {
+    cluster,
+    repository,
+    placement: { checkout, commandsFor, withheldPush },
+  } = drafted;
+  const { files, leftOut } = publishedFiles(context, cluster, checkout);
+  const warnings = leftOut.map(
+    ({ file, why }) => `these commands leave out ${file}: ${why}. A new clone needs that file.`,
+  );
+  if (withheldPush !== undefined)
+    warnings.push(
+      `these commands have no push to ${repository.url}, because ${withheldPush.why}. ${withheldPush.hint}`,
+    );
+  if (repository.belowHome !== undefined)
+    warnings.push(
+      `Flux will fetch ${repository.url}. A plain SSH server reads that path from /, and not from the home folder. For such a server, write the full path in \`gitops.flux.repo\`.`,
+    );
+  return { commands: commandsFor([...files, ...writtenNames(drafted)]), warnings };
 }
 
 /** The field `repository` of the JSON output. Call it once the files are written. */
@@ -117,7 +127,7 @@ export function repositoryJson(context: IchorContext, drafted: DraftedRepository
     ...optional('deployKey', deployKey),
     ...(access.kind === 'ssh' && { hostKeys: access.hostKeys.map(({ fingerprint }) => fingerprint) }),
     ...optional('missingRule', missingRule),
-    commands: gitCommands(context, drafted),
+    ...publicationOf(context, drafted),
   };
 }
 
@@ -142,7 +152,10 @@ export function explainRepository(context: IchorContext, drafted: DraftedReposit
   if (ownRenovateConfig !== undefined)
     say(context, `${ownRenovateConfig} is unchanged. \`ichor export renovate\` prints what to add to it.`);
   if (missingRule !== undefined) {
-    say(context, `\n${missingRule.file} is unchanged. Make this its first rule, so that Flux can open new Secrets:`);
+    say(
+      context,
+      `\n${missingRule.file} is unchanged, and ${drafted.synced} has its own rule with Flux' key. If you also encrypt with the sops program, make this the first rule of ${missingRule.file}:`,
+    );
     print(context, missingRule.rule);
   }
   if (access.kind === 'ssh')
@@ -154,6 +167,8 @@ export function explainRepository(context: IchorContext, drafted: DraftedReposit
     step(`Add this deploy key to the repository, read-only${pages.deployKeys ? `, at ${pages.deployKeys}` : ':'}`, [
       deployKey,
     ]);
-  step('Commit and push:', gitCommands(context, drafted));
+  const { commands, warnings } = publicationOf(context, drafted);
+  step(drafted.placement.withheldPush === undefined ? 'Commit and push:' : 'Commit:', commands);
+  for (const warning of warnings) say(context, `warning: ${warning}`);
   say(context, '');
 }

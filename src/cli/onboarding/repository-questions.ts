@@ -1,8 +1,9 @@
 /** What `init` must know for a first repository. Flags answer first, and a person answers the rest. */
 import { resolve } from 'node:path';
+import { unescape } from 'node:querystring';
 import { poolOf, poolProblem, type AddressPool } from '../../app/first-repository/address-pool.ts';
 import type { GitAccess } from '../../app/first-repository/gitops-block.ts';
-import { parseRepositoryUrl, type RepositoryUrl } from '../../app/first-repository/repository-url.ts';
+import { parseRepositoryUrl, tokenInUrl, type RepositoryUrl } from '../../app/first-repository/repository-url.ts';
 import { hostKeysIn, scanHostKeys } from '../../app/first-repository/ssh-keys.ts';
 import type { AddressSpace } from '../../app/onboarding/addresses.ts';
 import { IchorError } from '../../base/errors.ts';
@@ -50,7 +51,7 @@ export async function sourceFromFlags(
     return { repository, access: { kind: 'ssh', hostKeys } };
   }
   if (tokenFile === undefined) return { repository, access: await findAccess(context, repository, prompts) };
-  return { repository, access: tokenAccess(context, await readToken(context, tokenFile)) };
+  return { repository, access: tokenAccess(context, repository, await readToken(context, tokenFile)) };
 }
 
 /** The error does not name the file, since a token that was typed in its place would be printed. */
@@ -94,13 +95,15 @@ async function findAccess(
     );
   const question = 'Token with which Flux may read the repository; or Enter if it is public';
   const token = await prompts.text(question, '', { isSecret: true });
-  return token === '' ? { kind: 'public' } : tokenAccess(context, token);
+  return token === '' ? { kind: 'public' } : tokenAccess(context, repository, token);
 }
 
-function tokenAccess({ redactor }: IchorContext, text: string): GitAccess {
+function tokenAccess({ redactor }: IchorContext, { username }: RepositoryUrl, text: string): GitAccess {
   const token = text.trim();
   if (token === '' || token.includes('\n')) throw wrong('the token must be one line, and not empty');
   redactor.add([token]);
+  // The user's name goes into the cluster file.
+  if (unescape(username) === token) throw tokenInUrl();
   return { kind: 'token', token };
 }
 
