@@ -33,13 +33,20 @@ export interface GitFetchOptions {
 
 const FETCH_TIMEOUT_MS = 60_000;
 
-/** Reads the work tree, including uncommitted changes. */
-export async function readCheckout(folder: string): Promise<GitFiles> {
+/** Reads the work tree, including uncommitted changes. It opens no file or folder of `ignored`. */
+export async function readCheckout(folder: string, ignored: ReadonlySet<string> = new Set()): Promise<GitFiles> {
   const paths: string[] = [];
-  const list = (path: string): void => {
-    for (const entry of readdirSync(join(folder, path), { withFileTypes: true })) {
-      if (!entry.isDirectory()) paths.push(pathIn(path, entry.name));
-      else if (entry.name !== '.git' && entry.name !== 'node_modules') list(pathIn(path, entry.name));
+  const list = (parent: string): void => {
+    for (const entry of readdirSync(join(folder, parent), { withFileTypes: true })) {
+      const path = pathIn(parent, entry.name);
+      if (ignored.has(path) || entry.name === '.git' || entry.name === 'node_modules') continue;
+      try {
+        if (entry.isDirectory()) list(path);
+        else paths.push(path);
+      } catch {
+        // A build that needs the folder asks for this file first, and then learns why it cannot be read.
+        paths.push(pathIn(path, 'kustomization.yaml'));
+      }
     }
   };
   try {

@@ -4,7 +4,6 @@ import type { UnreadableFile } from '../../addons/git/held-chart.ts';
 import { cniAndRepository, unreadableCniFiles } from '../../addons/git/held-cni.ts';
 import { unreadableFilesOf } from '../../addons/git/named-chart.ts';
 import { readRepositoryCharts } from '../../addons/git/repository-charts.ts';
-import { readCheckout } from '../../addons/git/repository.ts';
 import { isFolder } from '../../base/text-file.ts';
 import { markAccepted } from '../../spec/accept.ts';
 import { bootstrapCharts, isInGit } from '../../spec/bootstrap/roles.ts';
@@ -12,15 +11,19 @@ import type { Finding } from '../../spec/finding.ts';
 import { repositoryToRead } from '../../spec/gitops.ts';
 import type { Cluster } from '../../spec/model.ts';
 import type { Host } from '../environment/host.ts';
+import { readWorkTree } from './work-tree.ts';
 
 /** A file that the chain or the CNI needs gets a warning, and any other that is deployed a notice. */
-export async function unreadableGitFindings({ cwd }: Pick<Host, 'cwd'>, cluster: Cluster): Promise<readonly Finding[]> {
+export async function unreadableGitFindings(
+  host: Pick<Host, 'cwd' | 'env'>,
+  cluster: Cluster,
+): Promise<readonly Finding[]> {
   const { checkout, path } = repositoryToRead(cluster) ?? {};
   const [items, cni] = [bootstrapCharts(cluster).filter(isInGit), cniAndRepository(cluster)?.wants];
   // The plan that needs a missing checkout reports it.
-  if (checkout === undefined || (items.length === 0 && cni === undefined) || !isFolder(resolve(cwd, checkout)))
+  if (checkout === undefined || (items.length === 0 && cni === undefined) || !isFolder(resolve(host.cwd, checkout)))
     return [];
-  const inGit = readRepositoryCharts(await readCheckout(resolve(cwd, checkout)), [], path);
+  const inGit = readRepositoryCharts(await readWorkTree(host, checkout), [], path);
   const needing = new Map<UnreadableFile, Set<string>>(inGit.unreadable.map((problem) => [problem, new Set()]));
   const add = (name: string, problems: readonly UnreadableFile[]): void => {
     for (const problem of problems) needing.set(problem, (needing.get(problem) ?? new Set<string>()).add(name));

@@ -4,7 +4,7 @@ import { dirname, resolve } from 'node:path';
 import { changesCluster, type HelmCommand, withRetriedDownloads } from '../../addons/helm/port.ts';
 import { createHelm, type ApiAccess, type HelmOptions } from '../../addons/helm/program.ts';
 import { HELM_COMMANDS, helmOutput, ROLE_FLAG } from '../../sim/cluster/helm.ts';
-import { fetchRepository, readCheckout, type GitFetchOptions } from '../../addons/git/repository.ts';
+import { fetchRepository, type GitFetchOptions } from '../../addons/git/repository.ts';
 import { podImages } from '../../addons/pod-images.ts';
 import type { AddonSources } from '../../addons/sources.ts';
 import { IchorError, messageOf } from '../../base/errors.ts';
@@ -30,6 +30,7 @@ import { manifestSource } from '../../spec/secret-sources.ts';
 import { clearSecretProblem } from '../credentials/clear-secrets.ts';
 import { readManifestFile } from '../credentials/secret-files.ts';
 import { wallClock } from '../../base/system.ts';
+import { readWorkTree } from '../project/work-tree.ts';
 
 export function apiAccess(
   { dialer }: SocketConnectorOptions,
@@ -72,7 +73,7 @@ export function addonSources(
     helmImage: podImages(cluster).helm,
     fetchedCommit: () => fetchedCommit,
     async readRepository(repository, signal) {
-      if (repository.checkout !== undefined) return readCheckout(resolve(host.cwd, repository.checkout));
+      if (repository.checkout !== undefined) return readWorkTree(host, repository.checkout);
       const onCommit = (commit: string): void => void (fetchedCommit = commit);
       return fetchRepository({ ...(await fetchOptions(repository, host, secret)), onCommit }, signal);
     },
@@ -119,8 +120,7 @@ export function addonsOfSimulation(host: Host, cluster: Cluster, simulated: stri
   const leftOut = new Set<string>();
   return {
     ...simulatedAddons,
-    readRepository: async ({ checkout }) =>
-      checkout === undefined ? undefined : readCheckout(resolve(host.cwd, checkout)),
+    readRepository: async ({ checkout }) => (checkout === undefined ? undefined : readWorkTree(host, checkout)),
     async readFile(place, signal) {
       const crds = cluster.bootstrap?.crds.find(({ manifests, version = '' }) =>
         manifests?.some((one) => one.replaceAll('VERSION', version) === place),
