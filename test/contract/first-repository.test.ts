@@ -194,6 +194,18 @@ test.each([
   expect([said.includes(`add origin ${url}`), said.includes('Flux will fetch')]).toEqual([isBelowHome, isBelowHome]);
 });
 
+test('`check` names a deployed Secret that was encrypted by the rule for other files', async () => {
+  const { ichor, read, path } = project();
+  await ichor(`init ${PUBLIC}`);
+  await ichor(`secrets decrypt ${APP_SECRET} --to other.yaml`);
+  await ichor('secrets encrypt other.yaml');
+  expect(await ichor('check')).not.toContain('`kind`');
+
+  writeFileSync(path(APP_SECRET), read('other.yaml'));
+
+  expect(await ichor('check')).toContain('the `kind` of this object is encrypted');
+});
+
 test('a repository that merely surrounds the folder is not the one to push', async () => {
   const { ichor, path } = project();
   new GitRepository(path('..')).git('commit', '-q', '--allow-empty', '-m', 'dotfiles');

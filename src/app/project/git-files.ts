@@ -1,6 +1,6 @@
 /** Names the files of the GitOps checkout that cannot be read. It fetches nothing, and decrypts nothing. */
 import { join, resolve } from 'node:path';
-import type { UnreadableFile } from '../../addons/git/held-chart.ts';
+import type { GitFiles, UnreadableFile } from '../../addons/git/held-chart.ts';
 import { cniAndRepository, unreadableCniFiles } from '../../addons/git/held-cni.ts';
 import { unreadableFilesOf } from '../../addons/git/named-chart.ts';
 import { readRepositoryCharts } from '../../addons/git/repository-charts.ts';
@@ -8,10 +8,11 @@ import { isFolder } from '../../base/text-file.ts';
 import { markAccepted } from '../../spec/accept.ts';
 import { bootstrapCharts, isInGit } from '../../spec/bootstrap/roles.ts';
 import type { Finding } from '../../spec/finding.ts';
-import { repositoryToRead } from '../../spec/gitops.ts';
+import { gitOpsOf, repositoryToRead } from '../../spec/gitops.ts';
 import type { Cluster } from '../../spec/model.ts';
 import type { Host } from '../environment/host.ts';
 import { readWorkTree } from './work-tree.ts';
+import { byRule } from '../../reference/rules/rules.ts';
 
 /** A file that the chain or the CNI needs gets a warning, and any other that is deployed a notice. */
 export async function unreadableGitFindings(
@@ -21,9 +22,11 @@ export async function unreadableGitFindings(
   const { checkout, path } = repositoryToRead(cluster) ?? {};
   const [items, cni] = [bootstrapCharts(cluster).filter(isInGit), cniAndRepository(cluster)?.wants];
   // The plan that needs a missing checkout reports it.
-  if (checkout === undefined || (items.length === 0 && cni === undefined) || !isFolder(resolve(host.cwd, checkout)))
-    return [];
-  const inGit = readRepositoryCharts(await readWorkTree(host, checkout), [], path);
+  if (checkout === undefined || !isFolder(resolve(host.cwd, checkout))) return [];
+  const files = await readWorkTree(host, checkout);
+  const hidden = gitOpsOf(cluster).flux === undefined ? [] : encryptedKindFindings(files, checkout, path);
+  if (items.length === 0 && cni === undefined) return markAccepted(cluster, hidden);
+  const inGit = readRepositoryCharts(files, [], path);
   const needing = new Map<UnreadableFile, Set<string>>(inGit.unreadable.map((problem) => [problem, new Set()]));
   const add = (name: string, problems: readonly UnreadableFile[]): void => {
     for (const problem of problems) needing.set(problem, (needing.get(problem) ?? new Set<string>()).add(name));
@@ -37,5 +40,20 @@ export async function unreadableGitFindings(
     hint,
     where: { file: join(checkout, file), line, column },
   }));
-  return markAccepted(cluster, findings);
+  return markAccepted(cluster, [...findings, ...hidden]);
+}
+
+/** Such a file was encrypted by a rule for other files, which may lack Flux' key too. */
+function encryptedKindFindings(files: GitFiles, checkout: string, path: string | undefined): readonly Finding[] {
+  const suspects = [...files].filter(([, text]) => /^kind: ENC\[/m.test(text) && /^metadata:/m.test(text));
+  if (suspects.length === 0) return [];
+  const { deployed } = readRepositoryCharts(files, [], path);
+  return suspects
+    .filter(([file]) => deployed.has(file))
+    .map(([file]) => ({
+      ...byRule('git-kind-encrypted'),
+      message: 'the `kind` of this object is encrypted, and Flux expects it to be readable',
+      hint: "Give the file a rule in .sops.yaml with Flux' key and `encrypted_regex: ^(data|stringData)$`. Then decrypt it, and encrypt it again.",
+      where: { file: join(checkout, file), line: 1, column: 1 },
+    }));
 }

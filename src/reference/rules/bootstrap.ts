@@ -25,6 +25,11 @@ export const BOOTSTRAP_RULES = {
     'Correct the file at the given line.',
     'advice',
   ],
+  'git-kind-encrypted': [
+    'notice',
+    'SOPS has encrypted the `kind` of an object that Flux deploys.',
+    "Encrypt only `data` and `stringData`, and include Flux' key.",
+  ],
   'helmfile-hooks': [
     'notice',
     'A release of a helmfile has `hooks`, which Ichor does not run.',
