@@ -17,7 +17,7 @@ const PROPERTIES = [
 ];
 /** So many seeds in a row belong to one property. */
 const BLOCK = 50;
-/** Ends a schedule that hangs. It is long because CI runs the schedules at the lowest priority, beside everything else. */
+/** Ends a schedule that hangs. It is long because `npm test -- --all` runs the schedules at the lowest priority, beside everything else. */
 const BLOCK_TIMEOUT_MS = 90 * 60_000;
 /** A process takes seconds to start, to bring up the clusters that its schedules begin with, and to become fast. */
 const BLOCKS_OF_PROCESS = 10;

@@ -114,7 +114,13 @@ export const STAGES = [
     ...testing(['e2e', 'real'], [installPrograms, buildCli, buildOthers]),
   },
   // Last, so that the schedules use the time in which all other stages wait.
-  { name: 'faults', onRequest: '300 fault schedules', startEarly: runSchedules, run: runSchedules },
+  {
+    name: 'faults',
+    isOutsideGate: true,
+    onRequest: '300 fault schedules',
+    startEarly: runSchedules,
+    run: runSchedules,
+  },
 ];
 
 /** What the gate leaves out of the stages that it runs, beyond the suites that are skipped by name. */
