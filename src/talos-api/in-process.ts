@@ -85,32 +85,7 @@ function createRouterChannel(network: InProcessNetwork, dialled: TalosTarget, di
     mode = met.mode;
     return met.transport;
   };
-  const transport: Transport = {
-    async unary(method, signal, ...rest) {
-      const met = connect();
-      const call = new AbortController();
-      const ends = [signal, epoch.signal].flatMap((either) => (either === undefined ? [] : endWith(call, either)));
-      try {
-        return await met.unary(method, call.signal, ...rest);
-      } finally {
-        for (const end of ends) end();
-      }
-    },
-    async stream(method, signal, ...rest) {
-      const met = connect();
-      const call = new AbortController();
-      const ends = [signal, epoch.signal].flatMap((either) => (either === undefined ? [] : endWith(call, either)));
-      const unlink = (): void => ends.forEach((end) => end());
-      call.signal.addEventListener('abort', unlink);
-      try {
-        const response = await met.stream(method, call.signal, ...rest);
-        return { ...response, message: followedBy(response.message, unlink) };
-      } catch (reason) {
-        unlink();
-        throw reason;
-      }
-    },
-  };
+  const transport = droppableTransport(connect, () => epoch.signal);
   const drop = (): void => {
     epoch.abort(new ConnectError('the connection was dropped', Code.Unavailable));
     epoch = newEpoch();
@@ -125,6 +100,36 @@ function createRouterChannel(network: InProcessNetwork, dialled: TalosTarget, di
     close() {
       closed = true;
       drop();
+    },
+  };
+}
+
+/** Connects for each call, and ends the call when its connection is dropped. */
+function droppableTransport(connect: () => Transport, dropped: () => AbortSignal): Transport {
+  return {
+    async unary(method, signal, ...rest) {
+      const met = connect();
+      const call = new AbortController();
+      const ends = [signal, dropped()].flatMap((either) => (either === undefined ? [] : endWith(call, either)));
+      try {
+        return await met.unary(method, call.signal, ...rest);
+      } finally {
+        for (const end of ends) end();
+      }
+    },
+    async stream(method, signal, ...rest) {
+      const met = connect();
+      const call = new AbortController();
+      const ends = [signal, dropped()].flatMap((either) => (either === undefined ? [] : endWith(call, either)));
+      const unlink = (): void => ends.forEach((end) => end());
+      call.signal.addEventListener('abort', unlink);
+      try {
+        const response = await met.stream(method, call.signal, ...rest);
+        return { ...response, message: followedBy(response.message, unlink) };
+      } catch (reason) {
+        unlink();
+        throw reason;
+      }
     },
   };
 }

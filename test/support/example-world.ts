@@ -464,7 +464,7 @@ function watched(transport: Transport, applyModes: unknown[]): Transport {
 /** An RSA key takes seconds, and the kind of this key changes nothing here. */
 /** The rows of a table share their files and secrets, so these are kept by content. */
 const loadedFiles = createMemo<Promise<Cluster>>(64);
-const renderings = memoizeByObject((_: Cluster) =>
+const renderings = memoizeByObject(() =>
   createMemo<{ own: ReturnType<typeof renderAll>; olderOf: ReturnType<typeof createOlderForms> }>(2),
 );
 const issued = createMemo<Promise<Pick<OperatorWorld, 'credentials' | 'kubernetesCredentials'>>>(64);
