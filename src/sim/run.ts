@@ -38,6 +38,8 @@ export interface RunSimulatorOptions {
   readonly validator?: ConfigValidator;
   readonly imageSource?: ImageSource;
   readonly bindRealAddresses?: boolean;
+  /** If false, the machines' APIs get no sockets, and can only be called in this process. */
+  readonly servesMachines?: boolean;
   /** If false, machines stay off until `simulation.power` is called. */
   readonly powerOn?: boolean;
   /** Nodes whose BMCs and plugs are simulated, each wired to the machine with the same name. */
@@ -82,6 +84,7 @@ export async function runSimulator(options: RunSimulatorOptions): Promise<Runnin
     simulation,
     speed: options.speed,
     services,
+    servesMachines: options.servesMachines ?? true,
     ...(time.socket === undefined ? {} : { clock: time.socket }),
     ...(factoryServer === undefined ? {} : { factory: factoryServer.socket }),
     ...(options.worldFile === undefined ? {} : { worldFile: options.worldFile }),

@@ -64,6 +64,7 @@ export async function runRehearse(this: IchorContext, flags: RehearseFlags, argu
     speed: flags.speed,
     seed: flags.seed,
     worldFile,
+    servesMachines: needsTls(cluster, flags),
     imageSource: async (reference) => contents.get(reference),
     onProblem: (message) => say(context, `simulator: ${message}`),
   });
@@ -96,6 +97,11 @@ export async function runRehearse(this: IchorContext, flags: RehearseFlags, argu
     await simulator.close();
     await rm(folder, { recursive: true, force: true });
   }
+}
+
+/** The web view reads the machines through the world file, and a load balancer is checked by the certificates that it serves. */
+function needsTls({ endpoint }: Cluster, { ui }: RehearseFlags): boolean {
+  return ui === true || endpoint.outside !== undefined;
 }
 
 /** A DNS name suffices to run a node, but not to install one. A rehearsal always installs, and knows which machine is meant. */
@@ -150,8 +156,7 @@ const CNI_TIMEOUT_MS = 5 * 60_000;
 async function bringUp(context: IchorContext, flags: RehearseFlags, stage: RehearsalSetup): Promise<number> {
   const { cluster, worldFile, clock, bundle } = stage;
   const sockets = simulatedEnvironment(worldFile, clock);
-  // The web view reads the machines over TLS, and its run takes the same way.
-  const environment = flags.ui === true ? sockets : { ...sockets, ports: inProcessPorts(stage.simulation) };
+  const environment = needsTls(cluster, flags) ? sockets : { ...sockets, ports: inProcessPorts(stage.simulation) };
   const { fetchImages } = environment;
   const view = createRunView(context, clock, flags);
   const lifecycle = await openLifecycle(context, {

@@ -44,6 +44,8 @@ export interface SocketsOptions {
   readonly factory?: SocketAddress;
   /** Listen on the machines' own addresses and ports. The addresses must exist on this host, so this is meant for a network namespace. */
   readonly bindRealAddresses?: boolean;
+  /** If false, the machines do not listen, and the world file has only their DNS names and the other services. */
+  readonly servesMachines?: boolean;
   /** Called for errors of the transport itself. */
   readonly onProblem?: (message: string) => void;
 }
@@ -157,7 +159,8 @@ class SocketTransport {
   async #reconcile(): Promise<void> {
     const changed = this.#options.simulation.views().filter((view) => this.#isChanged(view));
     if (changed.length === 0) return;
-    await Promise.all(changed.map((view) => this.#reconcileMachine(view)));
+    if (this.#options.servesMachines === false) for (const view of changed) this.#reconciled.set(view.name, view);
+    else await Promise.all(changed.map((view) => this.#reconcileMachine(view)));
     await Promise.all([...this.#balancerBackends().keys()].map((endpoint) => this.#balancers.open(endpoint)));
     this.#world?.write(this.sockets(), dnsRecords(this.#options.simulation));
   }
