@@ -5,6 +5,7 @@ import type { SecretReference } from '../spec/model.ts';
 import type { GitFiles } from './git/held-chart.ts';
 import type { Helm, HelmCommand } from './helm/port.ts';
 import type { FindChartLogin } from './helm/login.ts';
+import type { ChartSource } from './recipe.ts';
 
 export interface AddonSources {
   readonly helm: Helm;
@@ -12,6 +13,8 @@ export interface AddonSources {
   readonly isSimulated?: boolean;
   /** Runs `helm template` on this computer, without a cluster. Fails with `not-found` if Helm is not installed. */
   readonly template?: (command: HelmCommand, signal: AbortSignal) => Promise<string>;
+  /** True if the chart's server says that it has no such version. Needs no Helm, and does not use `chartLogin`. Absent in a simulation. */
+  readonly lacksVersion?: (chart: ChartSource, version: string, signal: AbortSignal) => Promise<boolean>;
   /** Absent in a simulation. */
   readonly chartLogin?: FindChartLogin;
   /** The image of the pod that runs Helm if it is not installed locally. */

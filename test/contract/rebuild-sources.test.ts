@@ -20,6 +20,7 @@ const ROOT = { apiVersion: 'argoproj.io/v1alpha1', plural: 'applications', names
 const failing = (code: IchorError['code'], message: string) => () => Promise.reject(new IchorError(code, message));
 const helmSays = (message: string) => ({ template: failing('failed', message) });
 const gitSays = (message: string) => ({ tryRepository: failing('unreachable', message) });
+const NO_HELM = { template: failing('not-found', 'no helm') };
 const OFFLINE = gitSays('Could not resolve host: git.example');
 const PLAIN = { cni: 'cilium', hasTalosDns: true, addonSources: { readRepository: async () => undefined } };
 
@@ -56,6 +57,7 @@ test('the plan names each version, and a sound file gets no warning', async () =
 test.each<Row>([
   ['Argo CD cannot be installed', ARGO, helmSays('version "9.0.4" not found in https://charts.example repository')],
   ['Cilium cannot be installed', '', helmSays('charts.example/cilium:1.20.99: not found')],
+  ['9.0.4 was not found', ARGO, { ...NO_HELM, lacksVersion: async (_, version) => version === '9.0.4' }],
   ['Flux cannot be installed', FLUX, { readFile: failing('not-found', 'https://flux.example/a.yaml answered 404') }],
   ['Authentication failed', ARGO, gitSays("fatal: Authentication failed for 'https://git.example/ops/'")],
   ['Permission denied', FLUX, gitSays('git@git.example: Permission denied (publickey).')],
@@ -73,7 +75,8 @@ test.each<Row>([
 });
 
 test.each<Row>([
-  ['Argo CD could not be checked: there is no `helm`', ARGO, { template: failing('not-found', 'no helm') }],
+  ['Argo CD could not be checked: there is no `helm`', ARGO, { ...NO_HELM, lacksVersion: async () => false }],
+  ['there is no `helm`', ARGO, { ...NO_HELM, lacksVersion: failing('failed', 'it answered with HTTP status 401') }],
   ['Cilium could not be checked', ARGO, helmSays('dial tcp: i/o timeout')],
   ['Flux could not be checked', FLUX, { readFile: failing('not-found', 'https://flux.example/a.yaml answered 503') }],
   ['access to Git could not be checked', ARGO, OFFLINE],

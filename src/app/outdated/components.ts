@@ -11,6 +11,7 @@ import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import { installedFeatures } from '../../spec/node-features.ts';
 import { createPatchReader } from '../../spec/patch-facts.ts';
 import { patchedInstaller } from '../../spec/patched-installer.ts';
+import { chartFeed } from './chart-feed.ts';
 import type { Feed, Release } from './feeds.ts';
 import type { Path } from '../../spec/tree.ts';
 
@@ -134,12 +135,7 @@ function addonKeyPath(cluster: Cluster, { name, product, item }: Recipe): Path {
 }
 
 function releaseFeedFor({ source, objects, version }: Recipe): Feed | undefined {
-  if (source.kind === 'chart') {
-    if (source.repository !== undefined) return { kind: 'helm', url: source.repository, chart: source.chart };
-    return source.chart.startsWith('oci://')
-      ? { kind: 'registry', image: source.chart.slice('oci://'.length) }
-      : undefined;
-  }
+  if (source.kind === 'chart') return chartFeed(source);
   const [repository] = source.places.flatMap(
     (place) => /^https:\/\/(?:github|raw\.githubusercontent)\.com\/([^/]+\/[^/]+)\/.*VERSION/.exec(place)?.[1] ?? [],
   );

@@ -30,6 +30,7 @@ import { manifestSource } from '../../spec/secret-sources.ts';
 import { clearSecretProblem } from '../credentials/clear-secrets.ts';
 import { readManifestFile } from '../credentials/secret-files.ts';
 import { wallClock } from '../../base/system.ts';
+import { lacksChartVersion } from '../outdated/chart-feed.ts';
 import { readWorkTree } from '../project/work-tree.ts';
 
 export function apiAccess(
@@ -69,6 +70,8 @@ export function addonSources(
     password: () => Buffer.from(host.random.bytes(24)).toString('base64url'),
     helm,
     template: (command, signal) => helm(command, undefined, signal),
+    lacksVersion: (chart, version, signal) =>
+      lacksChartVersion(chart, version, (url, init) => webFetch(host)(url, { ...init, signal })),
     chartLogin: chartLoginsOf(cluster, secrets),
     helmImage: podImages(cluster).helm,
     fetchedCommit: () => fetchedCommit,

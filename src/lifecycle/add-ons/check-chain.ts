@@ -80,7 +80,13 @@ async function render(
     template(chartLogin === undefined ? command : await withLogin(command, chartLogin), signal);
   // A release's hooks may create CRDs for later ones.
   const target = { kubernetes, apis: [...forecast.apis], hasHooks: installsRelease(recipe) };
-  return renderChart(helm, { ...source, version }, target);
+  return renderChart(helm, { ...source, version }, target).catch(async (reason: unknown) => {
+    const lacksHelm = reason instanceof IchorError && reason.code === 'not-found';
+    // An unrendered item of `bootstrap` needs a consent anyway.
+    if (!lacksHelm || recipe.follows !== undefined || version === undefined) throw reason;
+    const isMissing = await sources.lacksVersion?.(source, version, signal).catch(() => false);
+    throw isMissing === true ? new IchorError('failed', `version ${version} was not found in its repository`) : reason;
+  });
 }
 
 function addToForecast(recipe: Recipe, { crds, objects }: Rendered, forecast: Forecast): readonly Finding[] {
