@@ -229,5 +229,8 @@ function extractGitError(text: string): string {
     .filter((line) => !/^(?:remote:)?[\s=]*$/.test(line));
   const general = lines.findIndex((line) => line.startsWith('fatal: Could not read from remote repository'));
   if (general > 0) return visibleText(lines.slice(0, general).slice(-2).join(' '));
-  return visibleText(lines.findLast((line) => /^(?:fatal|error):/.test(line)) ?? lines.at(-1) ?? '');
+  const last = lines.findLast((line) => /^(?:fatal|error):/.test(line)) ?? lines.at(-1) ?? '';
+  // Only the server's own line tells whether a 403 is about the login.
+  const said = last.endsWith('error: 403') ? lines.find((line) => line.startsWith('remote:')) : undefined;
+  return visibleText(said === undefined ? last : `${last} (${said})`);
 }

@@ -300,9 +300,9 @@ function syncFindings(recipe: Recipe, toolNamespace: string | undefined, forecas
 const BROKEN_CHART =
   /don't meet the specifications|parse error|requires kubeVersion|path ".*" not found|missing in charts\/|not found in \S+ repository/;
 const FAILED_TEMPLATE = /execution error at|nil pointer evaluating/;
-/** A server's answer that it lacks the chart or manifest, or refuses the login. A 403 may come from a proxy or a rate limit. */
+/** A server's answer that it lacks the chart or manifest, or refuses the login. A bare 403 may come from a proxy or a rate limit. */
 const NOT_SERVED =
-  /not found in \S+ (?:repository|index)|no chart (?:version|name) found|\S+:\S+: not found|manifest unknown|404 Not Found|401:? Unauthorized|answered (?:401|404|410)/i;
+  /not found in \S+ (?:repository|index)|no chart (?:version|name) found|\S+:\S+: not found|manifest unknown|404 Not Found|401:? Unauthorized|status code (?:401|404|403: denied)|answered (?:401|404|410)/i;
 
 function renderFailure({ title, source, item, follows }: Recipe, reason: unknown, forecast: Forecast): Finding {
   const why = messageOf(reason);

@@ -10,9 +10,9 @@ import { repositoryToRead } from '../../spec/gitops.ts';
 import { addonState } from './addon-state.ts';
 import type { ChainDeps } from './chain-sources.ts';
 
-/** A refusal in the words of Git, SSH, Flux and Argo CD. A bare 403 may be meant for this computer's address. */
+/** A refusal in the words of Git, SSH, GitHub, GitLab, Flux and Argo CD. A bare 403 may be meant for this computer's address. */
 const REFUSED =
-  /Authentication failed|(?<!proxy )authentication required|authorization failed|unable to authenticate|Permission denied \(|repository (?:'.*' )?not found|does not appear to be a git repository/i;
+  /Authentication failed|(?<!proxy )authentication required|authorization failed|unable to authenticate|Permission denied \(|repository (?:'.*' )?not found|access to repository not granted|project you were looking for could not be found|does not appear to be a git repository/i;
 const LOGIN_HINT = 'Correct `repo` or `credentials` under `gitops`, or give that login access on the Git server.';
 
 export async function readLoginFindings(
