@@ -28,7 +28,7 @@ const TRANSIENT_CODE =
 
 /** The same failures in the words of Helm, Git and containerd. */
 const TRANSIENT_TEXT =
-  /i\/o timeout|handshake timeout|Client\.Timeout|(?:connection|operation) timed out|connection reset|": (?:unexpected )?EOF|early EOF|short read|Empty reply|Bad Gateway|Service Unavailable|Gateway Time-?out|returned error: 50[234]/i;
+  /i\/o timeout|handshake timeout|Client\.Timeout|(?:connection|operation) timed out|connection reset|": (?:unexpected )?EOF|early EOF|short read|stream error: stream ID|: 500 Internal Server Error|Empty reply|Bad Gateway|Service Unavailable|Gateway Time-?out|returned error: 50[234]/i;
 
 export function isTransientError(reason: unknown): boolean {
   return causesOf(reason).some((cause) => TRANSIENT_CODE.test(String(fieldsOf(cause)['code'])));

@@ -37,6 +37,8 @@ test.each<[Partial<typeof RUNNING>, string]>([
 test.each([
   [RESET, 3, 'the registry is up'],
   [`2 error(s) occurred:\n\t${RESET}\n\ttimeout`, 1, 'the registry is up'],
+  ['unexpected status from GET request: 500 Internal Server Error', 3, 'the registry is up'],
+  ['failed to copy: stream error: stream ID 5; INTERNAL_ERROR; received from peer', 3, 'the registry is up'],
   ['failed to resolve reference: not found', 1, 'the image exists'],
 ])('a lasting %j ends the run after %i pulls', async (message, count, check) => {
   const world = await raised({ cilium: '1.19.7' });
