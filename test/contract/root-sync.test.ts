@@ -25,12 +25,18 @@ const planned = async (world: OperatorWorld) => (await world.plan()).plan.steps.
 
 describe.each([FLUX, ARGO])('$tool', { timeout: 300_000 }, ({ tool, named, root }) => {
   let inside: OperatorWorld;
-  const file = { token: 'first', path: 'home', label: 'a', variable: 'TOKEN' };
+  const file = { token: 'first', path: 'home', label: 'a', variable: 'TOKEN', kubernetes: 'v1.36.2' };
   const open = (options: ChainOptions = { inside }) =>
     chainWorld(
       `labels: { tier: ${file.label} }
 gitops: { ${tool}: { repo: "https://git.example/ops", path: ${file.path}, credentials: { username: git, password: { env: ${file.variable} } } } }`,
-      { cni: 'flannel', hasTalosDns: true, addonSources: { secret: async () => file.token }, ...options },
+      {
+        cni: 'flannel',
+        kubernetes: file.kubernetes,
+        hasTalosDns: true,
+        addonSources: { secret: async () => file.token },
+        ...options,
+      },
     );
   const simulate = (what: string, value: string | null) =>
     updateAs(inside, 'test', root, { metadata: { annotations: { [`simulated/${what}`]: value } } });
@@ -57,6 +63,16 @@ gitops: { ${tool}: { repo: "https://git.example/ops", path: ${file.path}, creden
     Object.assign(file, { label: 'b', variable: 'SAME_TOKEN' });
 
     expect(await interruptedApply()).toMatchObject({ exit: 0, message: expect.stringContaining(named) });
+  });
+
+  test('a Kubernetes upgrade finishes although the root is out of sync', async () => {
+    simulate('revoked', 'true');
+    file.kubernetes = 'v1.36.3';
+    expect(await planned(await open())).toContain('pull-kubernetes/cp-1');
+
+    expect(await interruptedApply()).toMatchObject({ exit: 0, message: expect.stringContaining(named) });
+
+    expect(await planned(await open())).toEqual([]);
   });
 
   test.each([{ token: 'second' }, { path: 'other' }])('after %o, every run waits until one sync', async (change) => {

@@ -73,6 +73,7 @@ export interface ChainOptions extends WorldOptions {
   /** Files that replace those of the repository. */
   readonly git?: Readonly<Record<string, string>>;
   readonly cni?: string;
+  readonly kubernetes?: string;
   readonly hasTalosDns?: boolean;
   readonly helmfile?: string;
   /** The key that the chain gives to Flux. */
@@ -82,14 +83,14 @@ export interface ChainOptions extends WorldOptions {
 /** One node, without Talos' CNI and CoreDNS. */
 export function chainWorld(
   keys: string,
-  { git, cni = 'none', hasTalosDns = false, helmfile = '', ageKey, ...options }: ChainOptions = {},
+  { git, cni = 'none', hasTalosDns = false, helmfile = '', ageKey, kubernetes, ...options }: ChainOptions = {},
 ): Promise<OperatorWorld> {
   const text = `
 ichor: 1
 name: home
 endpoint: https://10.0.4.101:6443
 talos: v1.13.9
-kubernetes: v1.36.3
+kubernetes: ${kubernetes ?? 'v1.36.3'}
 secrets: secrets.yaml
 network: { subnet: 10.0.4.0/24, gateway: 10.0.4.1, nameservers: [1.1.1.1], cni: ${cni} }
 scheduling: true
