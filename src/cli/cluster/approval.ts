@@ -4,11 +4,15 @@ import { createInterface } from 'node:readline/promises';
 import { IchorError } from '../../base/errors.ts';
 import type { IchorContext } from '../context.ts';
 
+const YES = /^y(es)?$/i;
+
 /** Asks whether to run the plan, after the `warning` if there is one. Without a terminal, throws an error whose hint is `instead`. */
 export async function askToRun(context: IchorContext, instead: string, warning?: string): Promise<boolean> {
+  const question = warning === undefined ? 'Run this plan?' : `${warning} Run this plan?`;
+  if (context.prompts !== undefined) return YES.test(await context.prompts.text(question, 'no'));
   if (!canAsk(context))
     throw new IchorError('refused', 'there is no terminal to ask whether to run this plan', { hint: instead });
-  return askYesOrNo(context, warning === undefined ? 'Run this plan?' : `${warning} Run this plan?`);
+  return askYesOrNo(context, question);
 }
 
 export function canAsk(context: IchorContext): boolean {
@@ -27,7 +31,7 @@ export interface Question {
 export async function askYesOrNo(context: IchorContext, question: string, options: Question = {}): Promise<boolean> {
   const { byDefault = false } = options;
   const given = await askForText(context, `${question} ${byDefault ? '[Y/n]' : '[y/N]'}`, options);
-  return byDefault ? !/^no?$/i.test(given) : /^y(es)?$/i.test(given);
+  return byDefault ? !/^no?$/i.test(given) : YES.test(given);
 }
 
 /** Resolves with the trimmed answer, which is empty at the end of the input. */
