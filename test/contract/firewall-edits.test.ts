@@ -4,6 +4,7 @@ import { once } from '../../src/base/once.ts';
 import { mergeAcrossNodes } from '../../src/cli/terminal/findings.ts';
 import { broughtUp, edited, FILE, line } from '../support/edited-cluster.ts';
 import { activeText, operatorWorld, type OperatorWorld } from '../support/example-world.ts';
+import { operations } from '../../src/lifecycle/subjects.ts';
 
 const BLOCK = '{ apiVersion: v1alpha1, kind: NetworkDefaultActionConfig, ingress: block }';
 const NODES = '10.0.4.0/24';
@@ -124,7 +125,13 @@ test('a firewall without the pods stops a run only if it is new and Ichor instal
 
   expect((await inside.plan()).plan.steps).toEqual([]);
   const later = file([...WITHOUT_PODS, open('web', '443')]) + METRICS;
-  expect(await stoppedFor(await operatorWorld(later, { inside }))).toEqual([]);
+  const running = await operatorWorld(later, { inside });
+  expect(await stoppedFor(running)).toEqual([]);
+  const rebuild = await running.using((opened) =>
+    opened.preview(operations.rebuildAll(), new AbortController().signal),
+  );
+  expect(rebuild.plan.steps).not.toEqual([]);
+  expect(rebuild.plan.findings.filter(({ stops }) => stops !== undefined)).toEqual([]);
 });
 
 /** Three control planes and a worker, with a firewall on cp-2 only. cp-3 and w-1 use DHCP. */

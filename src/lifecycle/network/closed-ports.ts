@@ -33,6 +33,8 @@ export function closedPortStops(draft: Draft): readonly Finding[] {
   const closingSteps = (port: ClosedPort): readonly Step[] => {
     if (port.need.mayBeUnused === true) return [];
     const { isRunning = false, steps = [] } = changes.find(({ node }) => node === port.node) ?? {};
+    // A cluster comes up without the pods' ports, and a rebuilt one may have run with this firewall.
+    if (!isRunning && port.need.from === 'own-pods') return [];
     const known = before.filter(({ need }) => portId(need) === portId(port.need));
     const own = known.find(({ node }) => node === port.node);
     // A new node may get the firewall that its cluster runs.
