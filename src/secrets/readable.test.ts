@@ -51,3 +51,22 @@ test.each([
 test('a Secret in a README is an example', () => {
   expect(keysIn(secret('stringData: { a: hunter2 }'), 'README.md')).toEqual([]);
 });
+
+test.each(['z.yaml.bak', 'z.yaml~', 'z.txt', 'zsecret'])('%s counts if it is YAML as a whole', (file) => {
+  const text = secret('stringData: { a: hunter2 }');
+
+  expect(keysIn(`${text}---\n`, file)).toEqual(['stringData.a']);
+  expect(keysIn(`kubectl apply -f - <<END\n---\n${text}---\nEND\n`, file)).toEqual([]);
+});
+
+test.each([
+  ['password: "${PW:=Xk39fj2kd}"', 1],
+  ['a: "${DB_TOKEN:-Xk39fj2kd}"', 1],
+  ['a: "postgres://me:${PW=Xk39fj2kd}@db"', 1],
+  ['password: "${PASSWORD:=changeme}"', 0],
+  ['password: "${PW:=}"', 0],
+  ['password: "${PW:=${OTHER}}"', 0],
+  ['host: "${HOST:=db.example}:${PORT:-5432}"', 0],
+])('the default in %s counts as %i secrets', (entry, count) => {
+  expect(keysIn(secret(`stringData: { ${entry} }`))).toHaveLength(count);
+});

@@ -17,7 +17,7 @@ import { secretsByShape, type ShapedSecret } from './secret-shapes.ts';
 import { isEncryptedText } from './sops/cipher.ts';
 import { isSopsText } from './sops/file.ts';
 import { DEFAULT_RULE } from './sops/rules.ts';
-import { writtenObjects, type WrittenObject, type WrittenValue } from './written-values.ts';
+import { isYamlMaps, writtenObjects, type WrittenObject, type WrittenValue } from './written-values.ts';
 
 /** It never has the value. */
 export interface ReadableSecret extends ShapedSecret {
@@ -28,7 +28,7 @@ export interface ReadableSecret extends ShapedSecret {
 }
 
 export interface TextFacts {
-  /** Unless this names YAML or JSON, a Secret in the text is an example, as in a README. */
+  /** Its name helps to tell a manifest from prose or source code, where a Secret is an example. */
   readonly file?: string;
   /** Selects the values that the caller knows to be secret. */
   readonly isSecret?: (path: readonly string[]) => boolean;
@@ -114,8 +114,7 @@ export function bundleSecretAt(key: string): SecretName | undefined {
 function secretsByPlace(text: string, facts: TextFacts): readonly (readonly [WrittenObject, WrittenValue])[] {
   const isSops = isSopsText(text);
   const judgesKeys = isSops || facts.judgesKeys === true;
-  const isData = facts.file === undefined || /\.(?:ya?ml|json)$/.test(facts.file);
-  if (!isData || !(judgesKeys || /\b(?:Secret|trustdinfo)\b/.test(text))) return [];
+  if (!(judgesKeys || /\b(?:Secret|trustdinfo)\b/.test(text)) || !isData(text, facts)) return [];
   return writtenObjects(text).flatMap((object) => {
     const clear = object.values.filter((value) => !isEncryptedText(value.text));
     // Somebody has encrypted this for a reason, and the rule has matched nothing.
@@ -126,6 +125,12 @@ function secretsByPlace(text: string, facts: TextFacts): readonly (readonly [Wri
       .filter((value) => facts.isSecret?.(value.path) === true || (isSecret(value) && !isHarmless(object, value)))
       .map((value) => [object, value] as const);
   });
+}
+
+/** A text that is YAML as a whole counts under any name, such as that of an editor's backup. Markdown can be valid YAML by chance. */
+function isData(text: string, { file }: TextFacts): boolean {
+  if (file === undefined || /\.(?:ya?ml|json)$/.test(file)) return true;
+  return !/\.(?:mdx?|markdown|rst|adoc)$/i.test(file) && isYamlMaps(text);
 }
 
 function isSecretIn({ kind, values }: WrittenObject, value: WrittenValue, judgesKeys: boolean): boolean {
@@ -156,11 +161,31 @@ const VARIABLE = /\$\{\w+[^{}\n]*\}|\$\([A-Z_][A-Z\d_]*\)|\{\{[^{}\n]+\}\}/;
 function isHarmless({ kind }: WrittenObject, value: WrittenValue): boolean {
   return [value.text, ...(kind === 'secret' ? [decoded(value)] : [])].some((written) => {
     const text = written.trim();
-    if (/^(?:true|false|)$/i.test(text) || PLACEHOLDERS.some((one) => one.test(text))) return true;
+    if (isPlaceholder(text)) return true;
     // Flux also decrypts a SOPS file that is the value of a Secret.
     if (isSopsText(text)) return readableSecrets(text).length === 0;
-    return VARIABLE.test(text) && !assignsSecret(text) && findSecretsByPattern(text).length === 0;
+    return VARIABLE.test(text) && !hasSecretBesideVariables(text, value);
   });
+}
+
+function isPlaceholder(text: string): boolean {
+  return /^(?:true|false|)$/i.test(text) || PLACEHOLDERS.some((one) => one.test(text));
+}
+
+/** `${NAME:=default}` and `${NAME:-default}`, with or without the colon. */
+const WITH_DEFAULT = /\$\{(\w+):?[=-]["']?([^{}\n]*?)["']?\}/g;
+
+/** A default is as readable as the rest of the text. */
+function hasSecretBesideVariables(text: string, { path, variable = '' }: WrittenValue): boolean {
+  const rest = text.replaceAll(WITH_DEFAULT, (whole: string, name: string, fallback: string) =>
+    isPlaceholder(fallback) || /^(?:none|null|unset)$/i.test(fallback) ? `\${${name}}` : whole,
+  );
+  const isNamedSecret = isSecretWord(path.at(-1) ?? '') || isSecretVariable(variable);
+  if ([...rest.matchAll(WITH_DEFAULT)].some(([, name = '']) => isNamedSecret || isSecretWord(name.toLowerCase())))
+    return true;
+  return [rest, rest.replaceAll(WITH_DEFAULT, '$2')].some(
+    (one) => assignsSecret(one) || findSecretsByPattern(one).length > 0,
+  );
 }
 
 /** Binary data stays in base64, so that it cannot resemble a placeholder by chance. */

@@ -37,6 +37,13 @@ export function writtenObjects(text: string): readonly WrittenObject[] {
   });
 }
 
+/** True if every document is a well-formed map, or empty. */
+export function isYamlMaps(text: string): boolean {
+  return readYamlDocuments(text).every(
+    ({ contents, errors }) => errors.length === 0 && (isScalar(contents) ? contents.value === null : !isSeq(contents)),
+  );
+}
+
 function kindOf(map: YAMLMap): WrittenObject['kind'] {
   if (map.has('trustdinfo') && map.has('certs')) return 'bundle';
   const kind = map.get('kind');
