@@ -6,6 +6,7 @@ import { systemRandom } from '../base/system.ts';
 import { generateIdentity } from './age.ts';
 import { type Identities } from './identities.ts';
 import { decryptFile, encryptFile, rotateFile, setFileValue, updateRecipients } from './encrypted-file.ts';
+import { checkPlaintextSecrets } from './plaintext.ts';
 
 let folder: string;
 let alice: { readonly identity: string; readonly recipient: string };
@@ -20,6 +21,23 @@ beforeEach(async () => {
 afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
 describe('file encryption', () => {
+  test('a value that was added by hand is never adopted, and the advice is to set it', async () => {
+    const path = file('a.yaml', 'kind: Secret\nstringData:\n  a: one\n');
+    const options = { path, recipients: [alice.recipient], identities: keysOf(alice), ...at };
+    await encryptFile(options);
+    const sealed = readFileSync(path, 'utf8');
+    const text = sealed.replace('stringData:\n', '$&  b: hunter2\n');
+    const advice = { hint: expect.stringMatching(/Undo that edit.*ichor secrets set/) };
+    file('a.yaml', text);
+
+    expect(checkPlaintextSecrets([{ path, text }])).toMatchObject([advice]);
+    await expect(encryptFile(options)).rejects.toMatchObject(advice);
+
+    file('a.yaml', sealed);
+    await setFileValue(options, ['stringData', 'b'], 'hunter2');
+    expect(checkPlaintextSecrets([{ path, text: readFileSync(path, 'utf8') }])).toEqual([]);
+  });
+
   test('rotation keeps the recipients, and reports any that .sops.yaml no longer lists', async () => {
     const path = file('keys.yaml', 'a: 1\n');
     await encryptFile({ path, recipients: [alice.recipient], identities: keysOf(alice), ...at });

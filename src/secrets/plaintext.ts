@@ -1,9 +1,13 @@
 /** Pre-commit check for plaintext secrets. Findings give the position and the kind of secret, never the value. */
 import { basename } from 'node:path';
+import { isMap } from 'yaml';
 import type { SourcePosition } from '../base/errors.ts';
 import { shellWord } from '../base/shell-word.ts';
+import { readYamlDocuments } from '../base/yaml-text.ts';
 import type { Finding } from '../spec/finding.ts';
-import { isSopsText } from './sops/file.ts';
+import { handEditHint, isSopsText } from './sops/file.ts';
+import { ruleMatcher, ruleOf } from './sops/rules.ts';
+import { writtenObjects } from './written-values.ts';
 import { readableSecrets } from './readable.ts';
 
 export interface TrackedFile {
@@ -50,7 +54,7 @@ function checkFile({ path, text }: TrackedFile): Finding[] {
       severity: 'error',
       rule,
       message: `${path} holds ${what} in the clear${whole === undefined ? '' : `: it is ${whole}`}`,
-      hint: key !== undefined || whole === 'a secrets bundle' ? encryptHint(path, text) : hintFor(path, whole),
+      hint: key !== undefined || whole === 'a secrets bundle' ? encryptHint(path, text, offset) : hintFor(path, whole),
       where: positionAt(path, text, offset),
     }));
 }
@@ -64,10 +68,31 @@ function describe(text: string): string | undefined {
 }
 
 /** Ichor writes SOPS files of one YAML document. */
-function encryptHint(path: string, text: string): string {
+function encryptHint(path: string, text: string, offset: number): string {
+  if (!/\.(?:ya?ml|json)$/.test(path))
+    return `Run git rm --cached ${shellWord(path)} if the file is a stray copy. Otherwise encrypt it: ichor secrets encrypt ${shellWord(path)}`;
+  if (isWrittenByHand(text, offset)) return handEditHint(path);
   if (path.endsWith('.json') || /^---/m.test(text.slice(text.search(/^\w/m))))
     return 'Move the secret into a YAML file of its own, and encrypt that with `ichor secrets encrypt`.';
   return `Encrypt the file: ichor secrets encrypt ${shellWord(path)}`;
+}
+
+/** True if the file's own rule encrypts the readable value at `offset`. Such a file cannot be opened, so it cannot be repaired. */
+function isWrittenByHand(text: string, offset: number): boolean {
+  if (!isSopsText(text)) return false;
+  const block = readYamlDocuments(text)
+    .findLast(({ range }) => range[0] <= offset)
+    ?.get('sops');
+  const value = writtenObjects(text)
+    .flatMap(({ values }) => values)
+    .findLast(({ start }) => start <= offset);
+  if (!isMap(block) || value === undefined) return false;
+  try {
+    return ruleMatcher(ruleOf(block.toJSON(), 'the file'))?.(value.path) === true;
+  } catch {
+    // `ichor secrets encrypt` explains a malformed rule.
+    return false;
+  }
 }
 
 function hintFor(path: string, whole: string | undefined): string {

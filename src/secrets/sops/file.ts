@@ -4,6 +4,7 @@
  */
 import { createHash, timingSafeEqual } from 'node:crypto';
 import { IchorError } from '../../base/errors.ts';
+import { shellWord } from '../../base/shell-word.ts';
 import type { Random } from '../../base/system.ts';
 import type { Identities } from '../identities.ts';
 import { decryptText, encryptText, isEncryptedText, additionalDataFor } from './cipher.ts';
@@ -306,10 +307,18 @@ function openLeaf(leaf: Leaf, isEncryptedByRule: boolean | undefined, dataKey: U
   const plain = value.type === 'str' ? decryptText(value.text, dataKey, additionalDataFor(leaf.path)) : undefined;
   if (plain === undefined) {
     throw new IchorError('invalid-input', `${file}: ${leaf.path.join('.')} cannot be decrypted`, {
-      hint: 'The value is unexpectedly in plaintext, was moved from another key, or is damaged.',
+      hint:
+        value.type === 'str' && value.text.startsWith('ENC[')
+          ? 'The value was moved from another key, or is damaged.'
+          : handEditHint(file),
     });
   }
   return { leaf, value: typedValue(plain.type, plain.text, `${file}: ${leaf.path.join('.')}`), isEncrypted };
+}
+
+/** The MAC does not cover such a value, so Ichor never adopts it. */
+export function handEditHint(file: string): string {
+  return `The value was written in plaintext after the file was encrypted. Undo that edit, then pipe the value to \`ichor secrets set ${shellWord(file)} KEY\`, or edit the file with sops.`;
 }
 
 function typedValue(type: string, text: string, where: string): OpenedLeaf['value'] {
