@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { readableSecrets } from './readable.ts';
+import { readableSecrets, requireSealed } from './readable.ts';
 
 const SEALED = '"ENC[AES256_GCM,data:AA==,iv:AA==,tag:AA==,type:str]"';
 const SOPS = '\nsops: { lastmodified: "2026-01-01T00:00:00Z" }\n';
@@ -69,4 +69,13 @@ test.each([
   ['host: "${HOST:=db.example}:${PORT:-5432}"', 0],
 ])('the default in %s counts as %i secrets', (entry, count) => {
   expect(keysIn(secret(`stringData: { ${entry} }`))).toHaveLength(count);
+});
+
+test('the advice for the copy that kubectl leaves is to delete it', () => {
+  const copy = `kubectl.kubernetes.io/last-applied-configuration: '{"kind":"Secret","stringData":{"a":"hunter2"}}'`;
+  const text = secret(`metadata: { annotations: { ${copy} } }\nstringData: { a: ${SEALED} }${SOPS}`);
+
+  expect(() => requireSealed(text, 'a.yaml')).toThrow(
+    expect.objectContaining({ hint: expect.stringContaining('Delete the annotation') }),
+  );
 });

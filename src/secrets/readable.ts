@@ -80,8 +80,16 @@ export function requireSealed(text: string, file: string, facts: TextFacts & { r
   if (readable.length === 0) return text;
   const rule = /^ +((?:un)?encrypted_(?:regex|suffix)):/m.exec(text)?.[1] ?? DEFAULT_RULE.key;
   throw new IchorError('refused', `the rule (${rule}) for ${file} would leave ${listSecrets(readable)} in the clear`, {
-    hint: `Nothing was written. ${facts.hint ?? 'Add a first rule for this file to .sops.yaml, with only `path_regex` and `age`, so that every value is encrypted.'}`,
+    hint: `Nothing was written. ${facts.hint ?? sealingHint(readable)}`,
   });
+}
+
+const LAST_APPLIED = '/last-applied-configuration';
+
+function sealingHint(readable: readonly ReadableSecret[]): string {
+  return readable.some(({ key }) => key?.endsWith(LAST_APPLIED))
+    ? `Delete the annotation kubectl.kubernetes.io${LAST_APPLIED}, which has a copy of the values, and run this again.`
+    : 'Add a first rule for this file to .sops.yaml, with only `path_regex` and `age`, so that every value is encrypted.';
 }
 
 /** Throws `refused` for an existing SOPS file with a readable secret, which a change must not pass off as encrypted. */
@@ -139,7 +147,7 @@ function isSecretIn({ kind, values }: WrittenObject, value: WrittenValue, judges
   if (kind === 'bundle') return bundleSecretAt(path.join('.')) !== undefined;
   if (kind === 'secret') {
     // `kubectl apply` leaves a copy of the values there.
-    if (key.endsWith('/last-applied-configuration')) return readableSecrets(text).length > 0;
+    if (key.endsWith(LAST_APPLIED)) return readableSecrets(text).length > 0;
     if (path.length !== 2 || (path[0] !== 'data' && path[0] !== 'stringData') || PUBLIC_KEYS.has(key)) return false;
     // Argo CD lists even public repositories in Secrets. Elsewhere a URL may be a webhook's.
     const isAddress = /^(?:url|server)$/.test(key) && !hasSecretUrl(decoded(value).replace('ssh://', ''));
