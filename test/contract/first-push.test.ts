@@ -58,7 +58,8 @@ async function published(script: string, files: Readonly<Record<string, string>>
   await ichor(`secrets encrypt keys.sops.yaml --age ${(await generateIdentity()).recipient}`);
 
   const { stdout, stderr } = await ichor(`init --repo ${URL} --token-file -`);
-  sh(stdout);
+  // A rule for an existing .sops.yaml is printed before the commands.
+  sh(stdout.slice(stdout.search(/^ *git /m)));
 
   const objects = sh('git -C ../server cat-file --batch-all-objects --batch');
   const secrets = [CANARY, 'AGE-SECRET-KEY', ...secretValuesOf(parseBundle(BUNDLE))];
@@ -83,6 +84,11 @@ test.each([
 test.each([
   ['a clone of another repository', `${PRIVATE} && ${commit('secrets.yaml')}`, 'would publish its whole history'],
   ['a repository without a remote', `${INIT} && ${commit('notes.txt')}`, 'would publish its whole history'],
+  [
+    'a repository with the bundle and no remote',
+    `${INIT} && ${commit('secrets.yaml')}`,
+    'in the clear, in secrets.yaml',
+  ],
   ['an empty clone of another repository', PRIVATE, 'is another repository'],
   [
     'a clone whose unpushed history has the bundle',
@@ -104,4 +110,12 @@ test('a patch that has a password, or that Git ignores, is left out and named', 
 
   expect(said).toMatch(/leave out -A\.yaml: it has \S+password in the clear/);
   expect(said).toContain('leave out patches/a b.yaml: Git ignores it');
+});
+
+test('an untracked .sops.yaml is published', async () => {
+  const { sh } = await published(INIT, {
+    '.sops.yaml': `creation_rules: [{ age: ${(await generateIdentity()).recipient} }]\n`,
+  });
+
+  expect(sh('git -C ../server ls-tree --name-only main').split('\n')).toContain('.sops.yaml');
 });

@@ -155,7 +155,7 @@ test('a cluster in a subfolder of a clone uses its branch and remote, and leaves
   });
   expect(parse(read('a.b/kubernetes/flux/apps.yaml')).spec.path).toBe('./a.b/kubernetes/apps');
   expect(repository.commands).toEqual([
-    'git -C a.b add cluster.yaml flux.sops.yaml kubernetes',
+    'git -C a.b add cluster.yaml ../.sops.yaml flux.sops.yaml kubernetes',
     expect.anything(),
     'git -C a.b push -u home trunk',
   ]);

@@ -73,8 +73,12 @@ const FRESH_START =
 function objectionToPush(host: Host, clone: GitClone, remote: string | undefined): WithheldPush | undefined {
   if (remote === undefined) {
     const hint = `If the repository's readers may see all of this clone, add the remote and push. Otherwise ${FRESH_START}.`;
-    if (clone.hasCommit)
-      return { why: 'this clone has no remote with that URL, and a push would publish its whole history', hint };
+    if (clone.hasCommit) {
+      const why = 'this clone has no remote with that URL, and a push would publish its whole history';
+      const all = committedInClear(host, clone.root, ['HEAD']);
+      if (all.kind === 'unknown') return unreadHistory(all.why);
+      return leakingHistory(`${why}. Its commits`, all.value) ?? { why, hint };
+    }
     return 'origin' in clone.remotes ? { why: 'the `origin` of this clone is another repository', hint } : undefined;
   }
   if (!clone.hasCommit) return undefined;
@@ -84,10 +88,15 @@ function objectionToPush(host: Host, clone: GitClone, remote: string | undefined
       hint: 'Switch to `main`, which Flux will sync, before you commit and push.',
     };
   const found = committedInClear(host, clone.root, ['HEAD', '--not', `--remotes=${remote}`]);
-  if (found.kind === 'unknown') return unreadHistory(found.why);
-  if (found.value.length === 0) return undefined;
+  return found.kind === 'unknown'
+    ? unreadHistory(found.why)
+    : leakingHistory('commits that are not pushed yet', found.value);
+}
+
+function leakingHistory(commits: string, files: readonly string[]): WithheldPush | undefined {
+  if (files.length === 0) return undefined;
   return {
-    why: `commits that are not pushed yet have secrets in the clear, in ${found.value.join(', ')}`,
+    why: `${commits} have secrets in the clear, in ${files.join(', ')}`,
     hint: `Remove those files from the history, or ${FRESH_START}.`,
   };
 }

@@ -32,6 +32,7 @@ export function publishedFiles(host: Host, cluster: Cluster, checkout: string): 
   const named = [
     cluster.file,
     join(folder, SCHEMA_FILE),
+    ...[folder, join(folder, checkout)].map((one) => join(one, '.sops.yaml')),
     ...included,
     ...encrypted,
     ...manifests,

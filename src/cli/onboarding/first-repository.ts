@@ -115,7 +115,7 @@ function publicationOf(context: IchorContext, drafted: DraftedRepository): Publi
     warnings.push(
       `Flux will fetch ${repository.url}. A plain SSH server reads that path from /, and not from the home folder. For such a server, write the full path in \`gitops.flux.repo\`.`,
     );
-  return { commands: commandsFor([...files, ...writtenNames(drafted)]), warnings };
+  return { commands: commandsFor([...new Set([...files, ...writtenNames(drafted)])]), warnings };
 }
 
 /** The field `repository` of the JSON output. Call it once the files are written. */
