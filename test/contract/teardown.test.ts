@@ -278,6 +278,19 @@ test('a rebuild wipes nothing while a volume that it keeps differs from the file
   expect(world.changes()).toEqual([]);
 });
 
+test.each([
+  ['/dev/sdb', /would fail after the wipe: w-1: u-media cannot be created: it needs at least/],
+  ['system', /its system disk .*, the volume u-db/],
+])('a rebuild counts the space of a renamed volume only if the wipe keeps it: on %s', async (disk, says) => {
+  const text = asVm(METAL, 'w-1', 311).replace(
+    'proxmox: {',
+    `volumes: { EPHEMERAL: { maxSize: 16GiB }, db: { size: 10GiB, disk: ${disk} } }, proxmox: { disks: [{ size: 12GiB }],`,
+  );
+  const world = await operatorWorld(text.replace('db:', 'media:'), { inside: await up(text) });
+
+  expect(await run(world, rebuild({ node: 'w-1' }))).toMatchObject({ exit: 4, message: expect.stringMatching(says) });
+});
+
 test('the consent to replace the disk of a VM names the volumes on it', async () => {
   const volumes = 'volumes: { EPHEMERAL: { maxSize: 16GiB }, db: { size: 8GiB, disk: system } }';
   const text = asVm(METAL, 'w-1', 311).replace('proxmox: {', `${volumes}, proxmox: {`);

@@ -29,6 +29,7 @@ import { optional } from '../../base/record.ts';
 import { findingsAboutSteps } from '../core/plan/consequences.ts';
 import { predictsFailure, RULES } from '../../reference/rules/rules.ts';
 import { outcomeOf, traitsOf } from '../core/step/step-kind.ts';
+import { volumesWithoutRoom } from './room-after-wipe.ts';
 
 const WIPED = 'it is wiped';
 
@@ -122,8 +123,8 @@ function chartArguments(installs: readonly Step[]): { readonly charts?: Texts; r
 }
 
 /**
- * Finds surviving volumes that are locked or differ from the file. This must happen now, since a node in maintenance mode does not list its
- * volumes.
+ * Finds surviving volumes that are locked, differ from the file or leave no room for a new one. This must happen now, since a node in
+ * maintenance mode does not list its volumes.
  */
 function unfitVolumes({ input, steps }: Draft, node: NodeSpec): readonly Pick<Finding, 'message' | 'hint'>[] {
   const isOwn = (step: Step): boolean => step.node === node.name;
@@ -132,7 +133,7 @@ function unfitVolumes({ input, steps }: Draft, node: NodeSpec): readonly Pick<Fi
   const seen = nodeIn(input.observation, node.name);
   if (seen === undefined || lostDisks === undefined) return [];
   const declared = declaredVolumes(input.rendered.get(node.name)?.config ?? '');
-  return volumeNeeds(node, seen, declared).flatMap(({ volume: { id }, present, change }) => {
+  const unfit = volumeNeeds(node, seen, declared).flatMap(({ volume: { id }, present, change }) => {
     const isLost = lostDisks.includes(present?.disk ?? '') || reset?.lostVolumes.includes(id) === true;
     if (!isLost && present !== undefined && isLocked(present)) return lockedFinding(node, present);
     // A directory is erased with EPHEMERAL.
@@ -142,6 +143,7 @@ function unfitVolumes({ input, steps }: Draft, node: NodeSpec): readonly Pick<Fi
       hint: 'Run `ichor apply` first, which recreates the volume, or declare the volume as it is.',
     };
   });
+  return [...unfit, ...volumesWithoutRoom(node, seen, declared, lostDisks)];
 }
 
 function observationAfterWipes(

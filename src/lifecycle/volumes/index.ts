@@ -10,11 +10,13 @@ export { diskSlotFindings } from './disk-slots.ts';
 export { lockedFinding, nodeIdFindings } from './encryption-keys.ts';
 export { installLosses, installsToDisk, volumesAfterInstall, willInstall } from './install-data-loss.ts';
 export { contentLinkOf, installDiskText, resolveInstallDisk } from './install-disk.ts';
+export { noRoomFinding, placeVolumes } from './new-volumes.ts';
 export { planVolumes } from './plan-volumes.ts';
 export { hasSystemVolumesLeft, planSystemVolumeWipe } from './steps/wipe-system-volumes.ts';
 export { installDiskMoved, volumeFindings, type InstallingNode } from './volume-checks.ts';
 export { volumeNeeds } from './volume-needs.ts';
 export { volumesAroundReboots } from './volume-order.ts';
+export { DiskSpace } from './volume-room.ts';
 export { wipe } from './wipe-operation.ts';
 
 export const VOLUMES_STEPS: readonly StepDefinition[] = [

@@ -62,7 +62,7 @@ export function whyNotOneDisk({ observed }: VolumeWork, { volume }: VolumeNeed):
 }
 
 /** Reserves space for the volumes that fit, and returns the others. */
-export function placeVolumes({ space }: VolumeWork, needs: readonly VolumeNeed[]): Obstacles {
+export function placeVolumes({ space }: Pick<VolumeWork, 'space'>, needs: readonly VolumeNeed[]): Obstacles {
   const obstacles = new Map<VolumeNeed, string>();
   for (const need of needs) {
     const why = space.whyNoRoom(need);
@@ -89,7 +89,7 @@ export function noDiskFinding({ node }: VolumeWork, { volume }: VolumeNeed, why:
   });
 }
 
-export function noRoomFinding({ node }: VolumeWork, { volume }: VolumeNeed, why: string): Finding {
+export function noRoomFinding({ node }: Pick<VolumeWork, 'node'>, { volume }: VolumeNeed, why: string): Finding {
   return findingAboutNode(node, {
     ...byRule('volume-without-room'),
     message: `${node.name}: ${volume.id} cannot be created: ${why}`,
