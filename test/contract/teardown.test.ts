@@ -291,6 +291,13 @@ test.each([
   expect(await run(world, rebuild({ node: 'w-1' }))).toMatchObject({ exit: 4, message: expect.stringMatching(says) });
 });
 
+test('a rebuild names the directory volume that goes with EPHEMERAL', async () => {
+  const text = `${MIXED}\npatches: [{ apiVersion: v1alpha1, kind: UserVolumeConfig, name: app, volumeType: directory }]\n`;
+  const world = await operatorWorld(text, { inside: await up(text) });
+
+  for (const node of ['cp-2', 'w-1']) expect((await run(world, rebuild({ node }))).message).toContain('volume u-app');
+});
+
 test('the consent to replace the disk of a VM names the volumes on it', async () => {
   const volumes = 'volumes: { EPHEMERAL: { maxSize: 16GiB }, db: { size: 8GiB, disk: system } }';
   const text = asVm(METAL, 'w-1', 311).replace('proxmox: {', `${volumes}, proxmox: {`);

@@ -8,6 +8,7 @@ import {
   type ObservedDisk,
   type ObservedVolume,
 } from '../../observe/facts/observation.ts';
+import { directoryVolumes } from '../../observe/facts/volumes.ts';
 
 export interface Target {
   /** `volumes`, `disks` and `systemDisk` are the targets in the Talos request. */
@@ -43,14 +44,18 @@ export function findTarget(seen: NodeObservation, what: readonly string[]): Targ
   const otherDisks = [...disks, ...alsoWiped.flatMap(({ disk }) => disk ?? [])];
   const lostDisks = systemPath === undefined ? otherDisks : [systemPath, ...otherDisks];
   const onDisks = lostDisks.length === 0 ? [] : volumesOf(seen).filter(({ disk = '' }) => lostDisks.includes(disk));
+  const lostVolumes = [...new Set([...volumes, ...onDisks.map(({ id }) => id)])];
+  const directories = lostVolumes.includes('EPHEMERAL') ? directoryVolumes(volumesOf(seen)) : [];
   return {
     volumes,
     disks,
     systemDisk,
     lostDisks,
-    lostVolumes: [...new Set([...volumes, ...onDisks.map(({ id }) => id)])],
+    lostVolumes,
     names: [...(systemDisk ? ['the system disk'] : []), ...volumes, ...otherDisks],
-    losses: [...found, ...alsoWiped].map(({ loss }) => loss),
+    losses: [...found, ...alsoWiped]
+      .map(({ loss }) => loss)
+      .concat(directories.map((id) => `the directory volume ${id}`)),
     confirm: [...new Set([...found, ...alsoWiped].map(({ confirm }) => confirm))],
   };
 }

@@ -9,6 +9,7 @@ import { plannedVm, findDeletionBlocker } from '../../providers/proxmox/guard.ts
 import type { FoundMachine } from '../../providers/proxmox/machines.ts';
 import { SYSTEM_DISK_LINK } from '../../spec/virtual-machine.ts';
 import { valueOf } from '../../observe/facts/observation.ts';
+import { directoryVolumes } from '../../observe/facts/volumes.ts';
 import { managedVm } from '../../observe/inventory/virtual-machine.ts';
 import { requestConsent, type Draft } from '../core/step/draft.ts';
 import { ESTIMATES_MS } from '../core/step/estimates.ts';
@@ -106,8 +107,9 @@ export function planSystemDiskReplacement(draft: Draft, node: string, work: VmWo
 /** Names the user and raw volumes on the erased disks, since a Proxmox disk's name does not show its contents. */
 function lostVolumes({ inventory }: Draft, node: string, { lostDisks = [] }: VmWork): readonly string[] {
   const volumes = valueOf(inventory.binding(node).seen.facts.volumes) ?? [];
+  const directories = directoryVolumes(volumes);
   return volumes.flatMap(({ id, disk = '' }) =>
-    /^[ur]-/.test(id) && lostDisks.includes(disk) ? `the volume ${id}` : [],
+    directories.includes(id) || (/^[ur]-/.test(id) && lostDisks.includes(disk)) ? `the volume ${id}` : [],
   );
 }
 

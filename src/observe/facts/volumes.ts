@@ -136,3 +136,8 @@ function undeclaredVolume(
     },
   ];
 }
+
+/** The ids of the user volumes that are folders on EPHEMERAL, and so are erased with it. */
+export function directoryVolumes(volumes: readonly ObservedVolume[]): readonly string[] {
+  return volumes.filter((one) => one.id.startsWith('u-') && storedType(one) === 'directory').map(({ id }) => id);
+}
