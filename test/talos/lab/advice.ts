@@ -19,7 +19,7 @@ export interface Advice {
 }
 
 export const APPLY = /^ichor apply$/;
-const PRUNE = /^ichor apply --prune$/;
+const PRUNE = /^ichor apply --prune( --node \S+)?$/;
 
 /** Every fault of a doctor scenario. The scenarios accept no other name, and `test/contract/cures.test.ts` needs a row for each. */
 export const ADVICE = {
