@@ -329,7 +329,7 @@ function undeclaredVolumeFindings(
     .map((volume) =>
       findingAboutNode(node, {
         ...byRule('volume-left'),
-        message: `${node.name}: ${volumeText(volume)} is no longer declared; its data and its partition stay`,
+        message: `${node.name}: ${volumeText(volume)} is no longer declared; its data ${volume.type === 'partition' ? 'and its partition stay' : 'stays'}`,
         ...(volume.location === undefined
           ? {}
           : {
