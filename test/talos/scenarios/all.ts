@@ -141,6 +141,7 @@ export const SCENARIOS: readonly Scenario[] = [
   vmExtension,
   vmRollback,
   vmFailingInstaller,
+  // Needs a blank data disk.
   vmVolumeEdits,
   vmVolumes,
   vmConfigReboot,

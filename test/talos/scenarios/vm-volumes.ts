@@ -2,7 +2,7 @@
 import { expect } from 'vitest';
 import { dataDiskExpression } from '../../../src/spec/data-disk.ts';
 import { VM } from '../cluster/site.ts';
-import { at, configOf, specOf } from '../lab/facts.ts';
+import { at, configOf, listAt, specOf } from '../lab/facts.ts';
 import type { Lab } from '../lab/lab.ts';
 import type { Scenario } from '../lab/scenario.ts';
 import { editVm, ENCRYPTED, hasFile, ON_DATA_DISK, partitionsOn, volumeWithFile, WITH_VM } from '../lab/vm.ts';
@@ -59,11 +59,13 @@ export const vmVolumeEdits: Scenario = {
       lab.write(original);
       editVm(lab, values, below);
     };
+    const declarePatch = (fields: object): void =>
+      declare({ patches: [...listAt(original.nodes[VM.name], 'patches'), { ...document, ...fields }] });
     const state = async (): Promise<readonly unknown[]> => [
       at(await specOf(lab, VM.name, 'runtime/VolumeStatuses.block.talos.dev', 'u-files'), 'type'),
       await hasFile(lab, file),
     ];
-    declare({ patches: [{ ...document, volumeType: 'directory' }] });
+    declarePatch({ volumeType: 'directory' });
     await lab.ichor('apply --yes');
     await lab.vm.createFile(file);
 
@@ -81,12 +83,22 @@ export const vmVolumeEdits: Scenario = {
     await lab.ichor('apply --yes', 4);
 
     expect(await state()).toEqual(['partition', true]);
-    expect((await lab.start('doctor').ended).text).toMatch(/u-renamed\s+cannot\s+be\s+created/);
+    expect((await lab.start('doctor').ended).text).toMatch(
+      /u-renamed\s+cannot\s+be\s+created.*Fix: Make the volume smaller/s,
+    );
 
-    declare({ patches: [{ ...document, volumeType: 'directory' }] });
+    declarePatch({
+      volumeType: 'disk',
+      provisioning: { diskSelector: { match: `'${VM.dataDisk.link}' in disk.symlinks` } },
+    });
     await lab.ichor('apply --yes --confirm erase:vm-1/u-files');
 
-    // The first file lay under the partition's mount.
+    expect(await state()).toEqual(['disk', false]);
+
+    declarePatch({ volumeType: 'directory' });
+    await lab.ichor('apply --yes --confirm erase:vm-1/u-files');
+
+    // The first file lay under the other mounts.
     expect(await state()).toEqual(['directory', true]);
     expect(await partitionsOn(lab, VM.dataDisk)).not.toHaveProperty('u-files');
 
