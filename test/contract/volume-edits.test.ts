@@ -201,6 +201,25 @@ test('a volume that is in use keeps its old type in the config', async () => {
   expect(hasFile(world)).toBe(true);
 });
 
+test.each<Form>(['directory', 'existing'])(
+  'a volume of the form %s is not replaced under a running pod',
+  async (from) => {
+    const world = await worldWith(FORMS.partition, {
+      inside: await withFile(from),
+      confirmed: [`erase:cp-1/${idOf(from)}`],
+    });
+    const path = '/api/v1/namespaces/kube-system/pods/db';
+    world.put(path, { ...objectsWithData('cp-1')[path], status: { phase: 'Running' } });
+    await world.clock.advance(60_000);
+
+    expect(await world.apply()).toMatchObject({
+      exit: 4,
+      message: expect.stringContaining('in use by kube-system/db'),
+    });
+    expect(hasFile(world)).toBe(true);
+  },
+);
+
 test('a rename and an upgrade go in one run', async () => {
   const edit = (config: string): string => config + document('User', on('N2'), 'other');
   const world = await operatorWorld(

@@ -115,6 +115,20 @@ export function unmountedDataFindings(
   ];
 }
 
+/** The running pods that have a claim or a host folder on the volume. */
+export function podsOnVolume(name: string, id: string, load: ClusterLoad, observation: Observation): readonly string[] {
+  const node = nodeObjectName(name, observation);
+  const isOnVolume = pathMatcher({ volumes: [id], disks: [] }, nodeIn(observation, name)?.facts);
+  return load.pods
+    .filter((pod) => pod.node === node && pod.phase === 'Running')
+    .filter(({ namespace, claims, hostPaths }) =>
+      [...hostPaths, ...claims.flatMap((claim) => load.claimPaths?.get(`${namespace}/${claim}`) ?? [])].some(
+        isOnVolume,
+      ),
+    )
+    .map(podName);
+}
+
 interface Loss {
   /** The node's name in the cluster file. */
   readonly name: string;

@@ -6,7 +6,7 @@ import { volumeIdOf } from '../../../images/disks/volume-documents.ts';
 import { changeNode, type OpenNode } from '../../core/step/change-node.ts';
 import type { StepContext } from '../../core/step/step-context.ts';
 import type { Traits } from '../../core/step/traits.ts';
-import { IN_USE, releaseVolume } from '../release-volume.ts';
+import { IN_USE, refuseIfPodsUse, releaseVolume } from '../release-volume.ts';
 import type { ReplacementArguments } from '../old-volumes.ts';
 import { sendVolumeDocuments, differsIn, type VolumeDocuments } from '../volume-documents.ts';
 import { nodeIn, valueOf, type Observation } from '../../../observe/facts/observation.ts';
@@ -62,7 +62,10 @@ function dataVolumeIds(documents: Texts): Texts {
 }
 
 async function send(step: VolumesStep, context: StepContext, node: OpenNode): Promise<void> {
-  for (const document of step.args.replaced ?? [])
+  const { replaced = [], confirm = [] } = step.args;
+  const hidden = dataVolumeIds(replaced).filter((id) => confirm.includes(`${step.node}/${id}`));
+  for (const id of hidden) await refuseIfPodsUse(node, context, id);
+  for (const document of replaced)
     await releaseVolume(node, context.clock, { id: volumeIdOf(document) ?? '', document });
   await sendVolumeDocuments(node, context, documentsOf(step));
 }

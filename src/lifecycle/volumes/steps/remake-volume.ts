@@ -34,7 +34,7 @@ import {
   type Obstacle,
 } from '../../core/step/step-kind.ts';
 import { admitWithVoters } from '../../core/step/admit-voters.ts';
-import { findVolume, IN_USE, releaseVolume, type Release } from '../release-volume.ts';
+import { findVolume, IN_USE, refuseIfPodsUse, releaseVolume, type Release } from '../release-volume.ts';
 import { wantedIn, whyNotAsDeclared, type VolumeArguments } from '../volume-needs.ts';
 import { judgeVolume } from './volume-ready.ts';
 import type { Traits } from '../../core/step/traits.ts';
@@ -203,6 +203,7 @@ async function remake(step: RemakeStep, context: StepContext, node: OpenNode): P
   // Skip the storage check once the volume is unmounted, since its own absence would fail the check.
   const why = volume.phase === 'ready' ? await whyStorageNeedsIt(context) : undefined;
   if (why !== undefined) return { kind: 'retry', why: `the cluster to tolerate losing ${id}: ${why} ${WITHOUT_GATES}` };
+  if (step.args.formerType === 'directory') await refuseIfPodsUse(node, context, id);
   await releaseVolume(node, context.clock, { id, document: step.args.document, erases: deviceToErase(step, volume) });
   return { kind: 'retry', why: `the ${step.args.formerType ?? 'partition'} of ${id} on ${node.name} to be gone` };
 }
