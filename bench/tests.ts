@@ -3,7 +3,7 @@
  * machine affects them alike.
  */
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { BenchResult } from './measure.ts';
@@ -22,9 +22,15 @@ export function benchContractTests(): Promise<readonly BenchResult[]> {
       .filter((name) => name.endsWith('.test.ts') && !name.startsWith('mistaken-'))
       .toSorted()
       .filter((_, index) => index % FILE_STEP === 0)
-      .map((name) => `test/contract/${name}`);
+      .map((name) => `test/contract/${name}`)
+      .filter((file) => countTests(join(clones[0], file)) === countTests(join(clones[1], file)));
     return compare(`${files.length} contract files`, clones, ['npm', 'test', '--', ...files, '--maxWorkers=1'], 0.65);
   });
+}
+
+/** A file that has gained tests does more work, and is left out. */
+function countTests(path: string): number {
+  return readFileSync(path, 'utf8').match(/^ *(?:test|it)\b/gm)?.length ?? 0;
 }
 
 export function benchQuickTests(): Promise<readonly BenchResult[]> {
