@@ -68,7 +68,6 @@ export interface LifecycleDeps extends StatusDeps, Pick<VariableDeps, 'variables
   /** The sources of the add-ons' charts and manifests. */
   readonly addonSources?: AddonSources;
   readonly gitHistory?: RunDeps['gitHistory'];
-  readonly minPauseMs?: RunDeps['minPauseMs'];
   readonly headlineOf?: RunDeps['headlineOf'];
   readonly powerOf?: PowerLookup;
   readonly bootServers?: BootServers;

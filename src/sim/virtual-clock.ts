@@ -33,6 +33,7 @@ export function createVirtualClock(options: VirtualClockOptions = {}): VirtualCl
   const fire = (timer: Timer): void => {
     now = Math.max(now, timer.at);
     timer.callback();
+    timers.fireDue(now);
   };
 
   return {

@@ -18,6 +18,7 @@ import { silentContext } from './cli-in-process.ts';
 import { createInProcessKubernetesConnector } from '../../src/kubernetes/in-process.ts';
 import { createInProcessConnector } from '../../src/talos-api/in-process.ts';
 import { onceFor } from '../../src/base/once.ts';
+import { minPauseMs } from './pacing.ts';
 
 export type SimulatedFleet = Awaited<ReturnType<typeof simulatedFleet>>;
 
@@ -60,7 +61,7 @@ export async function simulatedFleet(
     const stateFolder = join(folder, 'state', computer);
     const places = { store: createFileStore(stateFolder), stateFolder, imageFolder: join(folder, 'images') };
     const simulated = { clock, ports, dialer: { dial: () => undefined }, simulated: join(folder, 'world.json') };
-    return { ...places, ...simulated, fetchImages: undefined };
+    return { ...places, ...simulated, minPauseMs, fetchImages: undefined };
   };
   return {
     folder,
@@ -120,6 +121,7 @@ function createSteppedClock() {
       const next = timers.takeDue(Number.POSITIVE_INFINITY);
       now = Math.max(now, next?.at ?? now);
       next?.callback();
+      timers.fireDue(now);
     }
   };
   const setTimer = (ms: number, callback: () => void) => timers.add({ at: now + Math.max(0, ms), callback });

@@ -113,13 +113,7 @@ class PacedTime implements PacedClock {
         continue;
       }
       this.#now = Math.max(this.#now, next);
-      // Fire all due timers together. The calls of one observation are due at once, and polling the followers between them costs more than the
-      // calls.
-      for (let left = this.#timers.size; left > 0; left -= 1) {
-        const due = this.#timers.takeDue(this.#now);
-        if (due === undefined) break;
-        due.callback();
-      }
+      this.#timers.fireDue(this.#now);
     }
   }
 

@@ -32,6 +32,16 @@ export class Timers<T extends Timer = Timer> {
     return next;
   }
 
+  /** Fires the due timers in order, without waiting between them. The calls of one observation are all due at once. */
+  fireDue(now: number): void {
+    // The bound ends a timer that keeps setting itself again.
+    for (let left = this.size; left > 0; left -= 1) {
+      const due = this.takeDue(now);
+      if (due === undefined) return;
+      due.callback();
+    }
+  }
+
   takeAll(): readonly T[] {
     const all = [...this.#timers];
     this.#timers.clear();

@@ -12,6 +12,7 @@ import { isHealthy } from './services.ts';
 import { at, textsAt } from './tree.ts';
 import { clusterOf, machineOf, runOf, updateCluster, type Turn } from './turn.ts';
 import type { MachineView } from './view.ts';
+import { memoizeByObject } from '../../base/once.ts';
 
 /** Pseudo-components whose changes make `follow-config.ts` trigger restarts. */
 export const NODE_IP = 'node-ip';
@@ -60,11 +61,16 @@ function compareBytes(one: readonly number[], other: readonly number[]): number 
 }
 
 function nodeSubnetsOf(facts: Pick<ConfigFacts, 'documents'> | undefined): readonly string[] {
-  return (facts?.documents ?? []).flatMap((document) => [
+  return facts === undefined ? [] : nodeSubnetsIn(facts.documents);
+}
+
+/** Every call to a machine asks for them. */
+const nodeSubnetsIn = memoizeByObject((documents: ConfigFacts['documents']) =>
+  documents.flatMap((document) => [
     ...textsAt(document, 'machine', 'kubelet', 'nodeIP', 'validSubnets'),
     ...(at(document, 'kind') === 'KubeNodeConfig' ? textsAt(document, 'nodeIP', 'validSubnets') : []),
-  ]);
-}
+  ]),
+);
 
 /** Whether the config explicitly excludes this address from the node IPs. */
 export function isExcludedFromNodeIps(facts: Pick<ConfigFacts, 'documents'>, ip: string): boolean {

@@ -76,6 +76,7 @@ export function createBusyClock(): Clock & { close(): void } {
     else void tick();
     now = Math.max(now, next?.at ?? now);
     next?.callback();
+    timers.fireDue(now);
   };
   return {
     now: () => now,

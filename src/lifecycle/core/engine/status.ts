@@ -14,7 +14,7 @@ import type { Emit } from './engine.ts';
 import { verifyHealth, type VerifyDeps, type VerifyRequest, type VerifyResult } from './wait-until-healthy.ts';
 import { wasKilledOn } from '../../../observe/facts/holder.ts';
 
-export interface StatusDeps extends ObserverDeps, Pick<VerifyDeps, 'images'> {
+export interface StatusDeps extends ObserverDeps, Pick<VerifyDeps, 'images' | 'minPauseMs'> {
   /** Finds which API server answers at an address; absent if load balancers are not checked. */
   readonly inspectServer?: InspectServer;
   readonly owner: LockOwner;

@@ -17,8 +17,9 @@ import { withReadCache } from '../../../observe/observer/cached-session.ts';
 import { once } from '../../../base/once.ts';
 import { readMemberView } from '../../../observe/symptoms/quorum.ts';
 import { configuredDns } from '../../../render/configured.ts';
+import type { Engine } from './engine.ts';
 
-export interface VerifyDeps {
+export interface VerifyDeps extends Pick<Engine, 'minPauseMs'> {
   readonly cluster: Cluster;
   readonly observer: LiveObserver;
   readonly clock: Clock;
@@ -73,7 +74,11 @@ export async function verifyHealth(
     const isUp = isFinal(conditions.filter(({ stage }) => stage !== 'parts'));
     upSince = isUp ? (upSince ?? now) : undefined;
     if (upSince !== undefined && now - upSince >= COMPONENTS_TIMEOUT_MS) return { conditions, input, hasWaited };
-    await sleep(deps.clock, isUp ? COMPONENTS_PAUSE_MS : PAUSE_MS, signal);
+    await sleep(
+      deps.clock,
+      Math.max(isUp ? COMPONENTS_PAUSE_MS : PAUSE_MS, deps.minPauseMs?.(now - startedAt) ?? 0),
+      signal,
+    );
   }
 }
 
