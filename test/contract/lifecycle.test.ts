@@ -1,10 +1,11 @@
 /** Whole runs of the lifecycle against simulated machines behind the real Talos API client, on a virtual clock. */
-import { describe, expect, test } from 'vitest';
+import { describe, expect, onTestFinished, test } from 'vitest';
 import type { Reached } from '../../src/observe/facts/observation.ts';
 import { createRedactor, secretValuesOf } from '../../src/secrets/redact.ts';
 import { machineAt } from '../../src/sim/transports/reach.ts';
 import type { Lifecycle } from '../../src/lifecycle/lifecycle.ts';
 import { operatorWorld, type OperatorWorld } from '../support/example-world.ts';
+import { useRealPacing } from '../support/pacing.ts';
 
 describe('bring-up of simulated machines', () => {
   // @proves S2-53 F1-14
@@ -270,6 +271,7 @@ describe('a rest between two looks', () => {
 describe('faults', () => {
   // @proves F0-1 F0-2
   test('an accepted config is no success: a node whose disk vanished is not installed, and the run says why', async () => {
+    onTestFinished(useRealPacing());
     const simulated = await operatorWorld({ controlPlanes: 1 });
     const { simulation } = simulated;
     // The dry run is the first call.

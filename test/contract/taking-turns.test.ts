@@ -1,7 +1,8 @@
 /** Several who change one cluster at the same time: runs on two computers, and somebody with talosctl. */
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import type { RunEvent } from '../../src/lifecycle/core/engine/event.ts';
 import { operatorWorld, type OperatorWorld } from '../support/example-world.ts';
+import { useRealPacing } from '../support/pacing.ts';
 
 const SPEC = `
 ichor: 1
@@ -27,6 +28,7 @@ function fewestVoters({ simulation }: OperatorWorld): () => number {
 }
 
 test('a control plane that somebody else drains is waited for, and of two runs the second learns who the first is', async () => {
+  onTestFinished(useRealPacing());
   const before = await operatorWorld(SPEC);
   await before.apply();
   const text = SPEC.replace('v1.13.8', 'v1.13.9');
