@@ -62,13 +62,18 @@ test('a card that joins a bond loses its alias first, and a failed trial leaves 
   expect(result, result.message).toMatchObject({ exit: 0, plan: { differences: [] } });
 });
 
-test('a run that is stopped while a node tries its bond does not send the config with the alias', async () => {
+test.each([
+  ['tries', 1],
+  ['has just kept', 2],
+])('a run that is stopped when a node %s its bond does not send the config with the alias', async (_, calls) => {
+  let accepted = 0;
   const bond = `{ name: bond0, bond: { mode: active-backup, deviceSelectors: [{ permanentAddr: "00:23:24:00:00:21" }] }, addresses: [10.0.4.21/24] }`;
   const stop = new AbortController();
   const world = await edited(withLinks(bond), {
     onEvent(event) {
       if (event.kind === 'step-progress' && event.step === 'change-network/w-1' && event.message === 'accepted')
-        stop.abort();
+        accepted += 1;
+      if (accepted === calls) stop.abort();
     },
   });
 
