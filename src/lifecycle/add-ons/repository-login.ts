@@ -57,7 +57,7 @@ async function findUnreadSecret({ secrets = [] }: Recipe, sources: AddonSources)
   return undefined;
 }
 
-/** What the running tool is told, if it has the file's repository and login. */
+/** The refusal that the running GitOps tool reports. It counts only if the tool uses the file's repository and login. */
 function refusalInCluster(old: Observation): string | undefined {
   const { installed } = addonState('gitops', old);
   if (installed?.digest === undefined || installed.size === 0 || installed.missing.length > 0) return undefined;

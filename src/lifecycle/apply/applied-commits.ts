@@ -243,7 +243,7 @@ function markFor({ tools }: RunDeps, parts: readonly string[]): string {
   return markOf(tools.digest, JSON.stringify(parts));
 }
 
-/** The same for a value whether it was added or changed, and whether it is to be changed or removed. */
+/** Identifies a setting's value. The kind of change does not affect the mark, so a later change can be matched with it. */
 function valueMark(deps: RunDeps, change: FileChange, side: 'from' | 'to'): string {
   const { subject, setting, value = 'present' } = change;
   return markFor(deps, [subject, setting, change[side] === 'present' ? value : change[side]]);
