@@ -15,7 +15,8 @@ import { poll } from './poll.ts';
 import { installPypiPackage, pypiPackages, pypiPath } from './pypi.ts';
 import { gateList, isGate } from './gate.ts';
 
-const BUILD_FLAGS = ['-trimpath', '-ldflags=-s -w'];
+const LINK_FLAGS = '-ldflags=-s -w';
+const BUILD_FLAGS = ['-trimpath', LINK_FLAGS];
 /** No debug data, and no inlining outside Go's own library: about half the time to compile. A program does the same, so these are in no key. */
 const QUICK_FLAGS = ['-gcflags=all=-dwarf=false -l', '-gcflags=std=-dwarf=false'];
 
@@ -88,7 +89,7 @@ function overrideVariable(name: string): string {
 export interface GoProgram {
   readonly name: string;
   readonly directory: string;
-  /** What `go build` is given after its usual flags: tags and package. */
+  /** What `go build` is given after its usual flags: tags, variables and package. */
   readonly target: readonly string[];
   /** Left out by `npm run test:setup` without names, and so by CI. */
   readonly isOnRequest: boolean;
@@ -105,19 +106,29 @@ export function goPrograms(options: RealOptions = {}): readonly GoProgram[] {
     .flatMap((name) => programsOf(join(parent, name)));
 }
 
+/** programs.json */
+interface ProgramList {
+  readonly onRequest?: boolean;
+  readonly cgo?: boolean;
+  readonly tags: string;
+  /** Strings that the linker sets, such as the version that a program reports. */
+  readonly variables?: Readonly<Record<string, string>>;
+  readonly programs: Readonly<Record<string, string>>;
+}
+
 function programsOf(directory: string): readonly GoProgram[] {
   const list = join(directory, 'programs.json');
   if (!existsSync(list)) {
     const tool = /^tool (\S+)$/m.exec(readFileSync(join(directory, 'go.mod'), 'utf8'))?.[1];
     return [{ name: basename(directory), directory, target: [tool ?? '.'], isOnRequest: false, usesCgo: false }];
   }
-  const module: { onRequest?: boolean; cgo?: boolean; tags: string; programs: Record<string, string> } = JSON.parse(
-    readFileSync(list, 'utf8'),
-  );
+  const module: ProgramList = JSON.parse(readFileSync(list, 'utf8'));
+  const variables = Object.entries(module.variables ?? {}).map(([name, value]) => `-X ${name}=${value}`);
+  const link = variables.length === 0 ? [] : [[LINK_FLAGS, ...variables].join(' ')];
   return Object.entries(module.programs).map(([name, path]) => ({
     name,
     directory,
-    target: [`-tags=${module.tags}`, path],
+    target: [`-tags=${module.tags}`, ...link, path],
     isOnRequest: module.onRequest === true,
     usesCgo: module.cgo === true,
   }));
