@@ -67,6 +67,10 @@ async function up(args: string[]): Promise<void> {
   const vm = { hasVm: values.vm, isVmMember: values.member, vmFirmware };
   const shape = { controlPlanes: Number(values.controlplanes), workers: Number(values.workers), ...vm };
   const versions = { talos: parseTalosVersion(values.talos), kubernetes: values.kubernetes.replace(/^v/, '') };
+  if (!Object.values(KUBERNETES_VERSIONS).includes(versions.kubernetes))
+    throw new Error(
+      `the registry has Kubernetes ${Object.values(KUBERNETES_VERSIONS).join(' and ')}; ICHOR_LAB_KUBERNETES chooses another pair (docs/talos-lab.md)`,
+    );
   const { cluster, ended } = await startCluster({ ...shape, ...versions, hasControllers: values.controllers });
 
   const nodes = nodeNames(shape).map((node) => `${node} (${addressOf(node)})`);

@@ -7,10 +7,10 @@ import { createHash } from 'node:crypto';
 import { readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { APP_IMAGE } from '../../../src/app/first-repository/manifests.ts';
-import { installCondaPackage } from '../../support/conda.ts';
-import { buildReal, cacheDirectory } from '../../support/real.ts';
+import { buildReal } from '../../support/real.ts';
 import { cachedPart, debianFiles, writeFiles, type Files } from './parts.ts';
 import { KUBERNETES_VERSIONS, TALOS_VERSIONS, type TalosVersion } from './versions.ts';
+import { kubernetesPrograms } from './kubernetes.ts';
 
 export interface Layer {
   readonly file: string;
@@ -27,7 +27,10 @@ export interface Image {
   readonly layers: readonly Layer[];
 }
 
-/** The kubelet ends unless it finds or can write these values. It finds them in plain files; the computer's own stay as they are. */
+/**
+ * The kubelet ends unless it finds or can write these values. It finds them in plain files; the computer's own stay as they are.
+ * From 1.35 on it also ends on cgroup v1, unless `failCgroupV1` is off. The flag keeps that setting out of the cluster file.
+ */
 const KUBELET = `cover() { echo "$2" > "/tmp/\${1##*/}"; mount --bind "/tmp/\${1##*/}" "/proc/sys/$1"; }
 cover vm/overcommit_memory 1
 cover vm/panic_on_oom 0
@@ -36,7 +39,7 @@ cover kernel/panic_on_oops 1
 cover kernel/keys/root_maxkeys 1000000
 cover kernel/keys/root_maxbytes 25000000
 cover kernel/random/boot_id "$(cat /run/boot-id)"
-exec /usr/libexec/kubelet "$@"`;
+exec /usr/libexec/kubelet --fail-cgroupv1=false "$@"`;
 
 /** This CoreDNS is older than the `disable` lines of Talos' Corefile. */
 export const COREDNS: string = `grep -v '^ *disable ' /etc/coredns/Corefile > /dev/shm/Corefile
@@ -61,7 +64,8 @@ export async function imagesFor(talos: TalosVersion): Promise<readonly Image[]> 
       base,
       layerOf({ coredns: { script: COREDNS }, 'usr/libexec/coredns': coredns }),
     ),
-    ...Object.values(KUBERNETES_VERSIONS).flatMap((version) => kubernetesImages(version, base)),
+    ...(await kubernetesImages(KUBERNETES_VERSIONS.older, base)),
+    ...(await kubernetesImages(KUBERNETES_VERSIONS.newer, base)),
   ];
 }
 
@@ -89,8 +93,8 @@ export function publishImages(folder: string, images: readonly Image[]): void {
   }
 }
 
-function kubernetesImages(version: string, base: Layer): readonly Image[] {
-  const bin = installCondaPackage(`kubernetes-server=${version}`, cacheDirectory());
+async function kubernetesImages(version: string, base: Layer): Promise<readonly Image[]> {
+  const bin = await kubernetesPrograms(version);
   const components = ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler', 'kube-proxy'].map((name) => {
     const path = `/usr/local/bin/${name}`;
     return image(`${name}:v${version}`, path, base, layerOf({ [path]: { copy: join(bin, name) } }));

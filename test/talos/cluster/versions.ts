@@ -12,7 +12,22 @@ export const ALL_TALOS: readonly TalosVersion[] = Object.keys(TALOS_VERSIONS).fi
 
 export const DEFAULT_TALOS: TalosVersion = '1.14.1';
 
-export const KUBERNETES_VERSIONS = { older: '1.33.4', newer: '1.34.3' } as const;
+type Upgrade = Readonly<Record<'older' | 'newer', string>>;
+
+/** By the newer minor. conda-forge has the first pair. The second is what `ichor init` writes, and is built on request. */
+const KUBERNETES_PAIRS: Readonly<Record<string, Upgrade>> = {
+  '1.34': { older: '1.33.4', newer: '1.34.3' },
+  '1.37': { older: '1.36.8', newer: '1.37.3' },
+};
+
+/** The two versions in the registry. */
+export const KUBERNETES_VERSIONS: Upgrade = pairOf(process.env['ICHOR_LAB_KUBERNETES'] ?? '1.34');
+
+function pairOf(minor: string): Upgrade {
+  const pair = KUBERNETES_PAIRS[minor];
+  if (pair !== undefined) return pair;
+  throw new Error(`ICHOR_LAB_KUBERNETES must be ${Object.keys(KUBERNETES_PAIRS).join(' or ')}, not ${minor}`);
+}
 
 /** With or without the "v". */
 export function parseTalosVersion(text: string): TalosVersion {

@@ -6,7 +6,7 @@ import type { Scenario } from '../lab/scenario.ts';
 
 export const kubernetesUpgrade: Scenario = {
   name: 'kubernetes-upgrade',
-  title: 'Kubernetes goes from 1.33 to 1.34 on three control planes and a worker',
+  title: 'Kubernetes goes to the next minor on three control planes and a worker',
   on: { controlPlanes: 3, kubernetes: KUBERNETES_VERSIONS.older },
   async run(lab) {
     const version = `v${KUBERNETES_VERSIONS.newer}`;

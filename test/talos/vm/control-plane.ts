@@ -4,8 +4,7 @@
  */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { installCondaPackage } from '../../support/conda.ts';
-import { buildReal, cacheDirectory } from '../../support/real.ts';
+import { buildReal } from '../../support/real.ts';
 import { FOLDER } from '../cluster/folder.ts';
 import { COREDNS, image, layerOf, publishImages } from '../cluster/images.ts';
 import { each, writeFiles, type Entry, type Files } from '../cluster/parts.ts';
@@ -13,6 +12,7 @@ import { addressOf, SITE, VM, type VmRole } from '../cluster/site.ts';
 import { ALL_TALOS, KUBERNETES_VERSIONS, TALOS_VERSIONS } from '../cluster/versions.ts';
 import { busyboxFiles, fromDebian } from './busybox.ts';
 import { REGISTRY } from './downloads.ts';
+import { kubernetesPrograms } from '../cluster/kubernetes.ts';
 
 const KUBERNETES = Object.values(KUBERNETES_VERSIONS);
 const COMPONENTS = ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler'];
@@ -46,7 +46,7 @@ export async function controlPlaneFiles(): Promise<Files> {
     files[`usr/libexec/etcd-${talos}`] = { copy: await buildReal(`etcd-of-talos-${talos}`) };
   for (const version of KUBERNETES)
     for (const name of ['kubelet', 'kube-proxy'])
-      files[`usr/libexec/${name}-${version}`] = { copy: join(kubernetesPrograms(version), name) };
+      files[`usr/libexec/${name}-${version}`] = { copy: join(await kubernetesPrograms(version), name) };
   return files;
 }
 
@@ -98,12 +98,8 @@ export function publishControlPlaneImages(): void {
 export async function relaysCommand(role: VmRole): Promise<readonly string[]> {
   const versions = join(FOLDER, 'components');
   if (!existsSync(versions))
-    for (const version of KUBERNETES) writeFiles(versions, { [version]: { link: kubernetesPrograms(version) } });
+    for (const version of KUBERNETES) writeFiles(versions, { [version]: { link: await kubernetesPrograms(version) } });
   const flags = role === 'alone' ? ['--leader-elect=false'] : [];
   const service = [await buildReal('relay'), versions, join(FOLDER, 'memory/relays'), ...flags];
   return ['sh', '-ec', `echo '${SHORTCUT}' | nft -f -\nexec "$@"`, 'sh', ...service];
-}
-
-function kubernetesPrograms(version: string): string {
-  return installCondaPackage(`kubernetes-server=${version}`, cacheDirectory());
 }

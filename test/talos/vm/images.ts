@@ -6,9 +6,8 @@ import { execFileSync } from 'node:child_process';
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { schematicId, type Schematic } from '../../../src/talos/schematic/schematic.ts';
-import { installCondaPackage } from '../../support/conda.ts';
-import { buildReal, cacheDirectory } from '../../support/real.ts';
-import { image, layerOf, publishImages, type Layer } from '../cluster/images.ts';
+import { buildReal } from '../../support/real.ts';
+import { image, layerOf, publishImages, type Image, type Layer } from '../cluster/images.ts';
 import { KUBERNETES_VERSIONS, TALOS_VERSIONS, type TalosVersion } from '../cluster/versions.ts';
 import type { Files } from '../cluster/parts.ts';
 import type { Firmware } from '../cluster/site.ts';
@@ -17,6 +16,7 @@ import { sign } from './secure-boot.ts';
 import { bootFiles, machineArguments, SYSTEMD_BOOT } from './boot-files.ts';
 import { fetching, hasFault, offer, REGISTRY } from './downloads.ts';
 import { busyboxFiles, fromDebian } from './busybox.ts';
+import { kubernetesPrograms } from '../cluster/kubernetes.ts';
 
 const LIBRARIES = 'usr/lib/x86_64-linux-gnu';
 const LIBC = [
@@ -28,10 +28,12 @@ const LIBC = [
 export async function publishSmallImages(): Promise<void> {
   const base = layerOf(busyboxFiles());
   const flannel = layerOf({ 'opt/bin/flanneld': { copy: await buildReal('node-parts') } });
-  const ofKubernetes = Object.values(KUBERNETES_VERSIONS).flatMap((version) => [
-    image(`small/kube-proxy:v${version}`, '/usr/local/bin/kube-proxy', base),
-    image(`small/siderolabs/kubelet:v${version}`, '/usr/local/bin/kubelet', base, kubelet(version)),
-  ]);
+  const ofKubernetes: Image[] = [];
+  for (const version of Object.values(KUBERNETES_VERSIONS))
+    ofKubernetes.push(
+      image(`small/kube-proxy:v${version}`, '/usr/local/bin/kube-proxy', base),
+      image(`small/siderolabs/kubelet:v${version}`, '/usr/local/bin/kubelet', base, await kubelet(version)),
+    );
   publishImages(REGISTRY, [
     image('small/pause:3.10.1', '/pause', base),
     image('small/library/busybox:latest', '/usr/bin/env', base),
@@ -102,9 +104,9 @@ function grubTools(): Files {
   };
 }
 
-function kubelet(version: string): Layer {
+async function kubelet(version: string): Promise<Layer> {
   const name = `kubelet-${version}`;
-  offer(name, { link: join(installCondaPackage(`kubernetes-server=${version}`, cacheDirectory()), 'kubelet') });
+  offer(name, { link: join(await kubernetesPrograms(version), 'kubelet') });
   const script = `program=/var/lib/kubelet/${name}
 [ -x $program ] || { ${fetching(name)} > $program; sync; chmod +x $program; }
 exec $program "$@"`;
