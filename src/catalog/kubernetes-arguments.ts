@@ -48,7 +48,7 @@ const RESERVED_BY_TALOS: Readonly<Record<KubernetesComponent, readonly string[]>
 };
 
 /** Keyed by the Kubernetes minor that removed the arguments. */
-const REMOVED_ARGUMENTS: Readonly<Record<KubernetesComponent, Readonly<Record<string, readonly string[]>>>> = {
+export const REMOVED_ARGUMENTS: Readonly<Record<KubernetesComponent, Readonly<Record<string, readonly string[]>>>> = {
   kubelet: {
     '1.31': ['keep-terminated-pod-volumes', 'iptables-masquerade-bit', 'iptables-drop-bit'],
     '1.34': ['cloud-config'],
@@ -90,7 +90,7 @@ const REMOVED_ARGUMENTS: Readonly<Record<KubernetesComponent, Readonly<Record<st
  * Feature gates removed in each minor, from Kubernetes' `versioned_feature_list.yaml` (until 1.31 `pkg/features/kube_features.go`). Talos'
  * upgrade checks list only some of them.
  */
-const REMOVED_GATES: Readonly<Record<string, string>> = {
+export const REMOVED_GATES: Readonly<Record<string, string>> = {
   '1.30':
     'APISelfSubjectReview CSIMigrationAzureFile ExpandedDNSConfig ExperimentalHostUserNamespaceDefaultingGate IPTablesOwnershipCleanup KubeletPodResources KubeletPodResourcesGetAllocatable LegacyServiceAccountTokenTracking MinimizeIPTablesRestore ProxyTerminatingEndpoints RemoveSelfLink SecurityContextDeny',
   '1.31':
