@@ -123,9 +123,10 @@ test.for<readonly [string, LiveObject, string | undefined, string?]>([
   ['a degraded one that is synced by hand', application('OutOfSync', 'Degraded', {}, {}), 'failed'],
   ['a syncing Application', application('OutOfSync', 'Missing', operation('Running', 1)), 'progressing'],
   ['a stuck Application', application('OutOfSync', 'Missing', operation('Running', 60)), 'failed'],
+  ['a degraded Application', application('Synced', 'Degraded', { resources: [{ ...WEB, status: 'Synced' }] }), 'failed'],
   ['an Application with starting pods', application('Synced', 'Progressing'), 'progressing'],
   [
-    'a degraded Application',
+    'a degraded Application of Argo CD 2, which records the health of resources',
     application('Synced', 'Degraded', { resources: [{ ...WEB, health: { status: 'Degraded', message: 'too late' } }] }),
     'failed',
     'Deployment x/web: too late',

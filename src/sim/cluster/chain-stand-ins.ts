@@ -1,7 +1,15 @@
 /** Stand-ins for the charts of a bootstrap chain, chosen by their role and by words in their names. */
 import { at, textAt, type Tree } from '../machine/tree.ts';
 import { dnsService } from './dns-address.ts';
-import { controller, definition, deployment, documents, fluxDefinitions, standInManifests } from './stand-ins.ts';
+import {
+  argoCdStandIn,
+  controller,
+  definition,
+  deployment,
+  documents,
+  fluxDefinitions,
+  standInManifests,
+} from './stand-ins.ts';
 
 export interface ChainChart {
   readonly role: string;
@@ -24,7 +32,7 @@ export function chainStandIn({ role, release, chart, namespace, values }: ChainC
       namespace,
       values,
     );
-  if (role === 'argocd') return standInManifests('argocd', namespace);
+  if (role === 'argocd') return argoCdStandIn(release, namespace, values);
   if (role === 'flux')
     return documents([controller('flux', 'kustomize-controller', namespace), ...fluxSync(namespace, values)]);
   if (role === 'crds') return documents([definition(`${release}.simulated/v1`, 'StandIn'), ...knownDefinitions(name)]);

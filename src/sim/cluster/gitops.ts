@@ -9,14 +9,13 @@ import type { ClusterSnapshot, KubernetesObject } from './objects.ts';
 import { remoteManifests } from './remote-manifests.ts';
 import { mayHaveUnknownWorkloads } from '../../catalog/manifest-urls.ts';
 import { refusedSince } from './fetch-retries.ts';
+import { applicationSetStatus, applicationStatus } from './argocd.ts';
 
 const SYNC_MS = 30_000;
 /** A simulator-only annotation on a GitRepository or an Application: the commit that it has fetched. */
 const COMMIT = 'simulated/commit';
-/** A simulator-only annotation on a HelmRelease: its upgrade fails with this error, and is rolled back. */
+/** A simulator-only annotation on a HelmRelease: its upgrade fails with this error, and is rolled back. A Kustomization just fails. */
 const FAILURE = 'simulated/failure';
-/** A simulator-only annotation on an Application that has synced: the name of a ConfigMap that has left Git. */
-const LEFT_GIT = 'simulated/left-git';
 const NO_DNS = 'no DNS server answers';
 
 export function withSyncStatus(object: KubernetesObject, snapshot: ClusterSnapshot): KubernetesObject {
@@ -34,33 +33,18 @@ export function withSyncStatus(object: KubernetesObject, snapshot: ClusterSnapsh
     return {
       ...object,
       metadata: { ...object.metadata, annotations },
-      status: isSynced
-        ? statusAfterFirstSync(object, snapshot)
-        : { sync: { status: 'OutOfSync' }, health: { status: 'Missing' } },
+      status: applicationStatus(object, snapshot, {
+        commit: commitOf(object),
+        isSynced,
+        isRefused: refusedSince(object, snapshot.now) !== undefined,
+        hasNeverLoggedIn: hasNeverLoggedIn(object, snapshot.now),
+      }),
     };
+  if (kind === 'ApplicationSet') return { ...object, status: applicationSetStatus(object) };
   if (kind !== 'GitRepository' && kind !== 'Kustomization' && (kind !== 'HelmRelease' || 'status' in object))
     return object;
   if (isNeverSeen(object)) return { ...object, status: { observedGeneration: -1 } };
   return { ...object, status: { lastHandledReconcileAt, ...fluxStatus(object, snapshot, isSynced) } };
-}
-
-/** As Argo CD 3.1 reports it. The history outlasts a later failure. */
-function statusAfterFirstSync(application: KubernetesObject, { now }: ClusterSnapshot): object {
-  const revision = commitOf(application);
-  const history = [{ revision, deployedAt: textAt(application, 'metadata', 'creationTimestamp') }];
-  const lasting = { history: hasNeverLoggedIn(application, now) ? [] : history, health: { status: 'Healthy' } };
-  if (refusedSince(application, now) !== undefined) {
-    const conditions = [{ type: 'ComparisonError', message: 'failed to list refs: authentication required' }];
-    return { ...lasting, sync: { status: 'Unknown' }, conditions };
-  }
-  const name = textAt(application, 'metadata', 'annotations', LEFT_GIT);
-  if (name === undefined) return { ...lasting, sync: { status: 'Synced', revision } };
-  return {
-    ...lasting,
-    sync: { status: 'OutOfSync', revision },
-    operationState: { phase: 'Succeeded' },
-    resources: [{ kind: 'ConfigMap', name, status: 'OutOfSync', requiresPruning: true }],
-  };
 }
 
 function fluxStatus(object: KubernetesObject, snapshot: ClusterSnapshot, isSynced: boolean): object {
@@ -73,22 +57,28 @@ function fluxStatus(object: KubernetesObject, snapshot: ClusterSnapshot, isSynce
     message,
     observedGeneration,
   });
-  const helmError = textAt(object, 'metadata', 'annotations', FAILURE);
-  if (isSynced && helmError !== undefined) {
+  const applyError = textAt(object, 'metadata', 'annotations', FAILURE);
+  if (isSynced && applyError !== undefined && kind === 'Kustomization')
+    return { observedGeneration, conditions: [condition('Ready', 'False', applyError, 'ReconciliationFailed')] };
+  if (isSynced && applyError !== undefined) {
     const release = `${object.metadata.namespace}/${object.metadata.name}`;
     const rollback = `Helm rollback to previous release ${release}.v1 succeeded`;
     const conditions = [
       condition('Stalled', 'True', 'Failed to upgrade after 3 attempt(s)', 'RetriesExceeded'),
       condition('Ready', 'False', rollback, 'RollbackSucceeded'),
-      condition('Released', 'False', `Helm upgrade failed for release ${release}: ${helmError}`, 'UpgradeFailed'),
+      condition('Released', 'False', `Helm upgrade failed for release ${release}: ${applyError}`, 'UpgradeFailed'),
       condition('Remediated', 'True', rollback, 'RollbackSucceeded'),
     ];
     return { observedGeneration, failures: 3, upgradeFailures: 3, conditions };
   }
   // The source keeps its artifact, so its Kustomization stays ready.
   if (refusedSince(object, snapshot.now) !== undefined && !hasNeverLoggedIn(object, snapshot.now)) {
-    const refusal = refusalText(object, 'list remote');
-    const conditions = [condition('Ready', 'False', refusal, 'GitOperationFailed')];
+    const refusal = refusalText(object, 'list remote for');
+    const conditions = [
+      condition('Reconciling', 'True', 'building artifact', 'ProgressingWithRetry'),
+      condition('Ready', 'False', refusal, 'GitOperationFailed'),
+      condition('FetchFailed', 'True', refusal, 'GitOperationFailed'),
+    ];
     return { observedGeneration, artifact: { revision: revisionOf(object) }, conditions };
   }
   const dependency = unreadyDependency(object, snapshot);
@@ -150,9 +140,11 @@ function hasNeverLoggedIn(source: KubernetesObject, now: number): boolean {
 }
 
 function refusalText(repository: KubernetesObject, action: string): string {
-  const isSsh = textAt(repository, 'spec', 'url')?.startsWith('ssh://') === true;
-  const why = isSsh ? 'ssh: handshake failed: ssh: unable to authenticate' : 'authentication required';
-  return `failed to checkout and determine revision: unable to ${action}: ${why}`;
+  const url = textAt(repository, 'spec', 'url') ?? '';
+  const why = url.startsWith('ssh://')
+    ? 'ssh: handshake failed: ssh: unable to authenticate, attempted methods [none publickey], no supported methods remain'
+    : 'authentication required';
+  return `failed to checkout and determine revision: unable to ${action} '${url}': ${why}`;
 }
 
 function commitOf(source: KubernetesObject | undefined): string {

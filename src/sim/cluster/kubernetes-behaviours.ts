@@ -153,6 +153,12 @@ export const KUBERNETES_BEHAVIOURS: readonly Behaviour[] = [
     source: 'the default interval of its reconciliation',
   },
   {
+    name: 'argocd-states',
+    what: 'A new Application has no status. A failed sync stays Running while it is retried, at the commit of its first attempt. A degraded Application names no resource. A failed ApplicationSet has the condition ErrorOccurred, and degrades its parent.',
+    mark: 'recorded',
+    source: 'seen on real Talos 1.14.1 with Argo CD 3.1.9',
+  },
+  {
     name: 'flux-states',
     what: 'An object that is created suspended gets no conditions. One whose dependency is not ready is Ready=False. A failed and rolled-back HelmRelease has its cause only in the condition Released. A revision begins with the ref as the GitRepository names it.',
     mark: 'recorded',

@@ -8,17 +8,27 @@ import { listAt, textAt, treeAt, type Tree } from '../machine/tree.ts';
 /** Returns the stand-in manifests for an add-on, given its release name (such as `cilium`) or its manifest URL. */
 export function standInManifests(releaseOrUrl: string, namespace: string, values: Tree = {}, version = ''): string {
   if (releaseOrUrl.includes('tigera-operator')) return documents(calico());
-  if (releaseOrUrl === 'argocd')
-    return documents([
-      definition('argoproj.io/v1alpha1', 'Application'),
-      controller('argocd', 'application-controller', namespace),
-    ]);
+  if (releaseOrUrl === 'argocd' || namespace === 'argocd') return argoCdStandIn(releaseOrUrl, namespace, values);
   if (releaseOrUrl.includes('fluxcd')) return documents(flux());
   if (releaseOrUrl === 'cilium') return documents(cilium(namespace, values, version));
   const feature = Object.entries(FEATURES).find(([word]) => releaseOrUrl.includes(word));
   if (feature !== undefined) return documents(feature[1](namespace, values));
   const name = /([a-z0-9-]+)(?:\.ya?ml)?$/.exec(releaseOrUrl)?.[1] ?? 'agent';
   return documents([agent(name, namespace)]);
+}
+
+/** As in the real chart, the workloads are named after the release, while the ConfigMaps and CRDs have the same names in every release. */
+export function argoCdStandIn(release: string, namespace: string, values: Tree): string {
+  const name = textAt(values, 'nameOverride') ?? 'argocd';
+  const prefix = textAt(values, 'fullnameOverride') || (release.includes(name) ? release : `${release}-${name}`);
+  const labels = { 'app.kubernetes.io/part-of': 'argocd', 'app.kubernetes.io/instance': release };
+  return documents([
+    ...['Application', 'ApplicationSet'].map((kind) => definition('argoproj.io/v1alpha1', kind)),
+    { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'argocd-cm', namespace, labels } },
+    ...['application-controller', 'server'].map((component) =>
+      deployment(`${prefix}-${component}`, namespace, { ...labels, 'app.kubernetes.io/component': component }),
+    ),
+  ]);
 }
 
 /** API groups whose operators create their own CRDs at startup. */
@@ -161,7 +171,7 @@ export function definition(
 /** A GitOps controller's Deployment, with the labels of the real manifests. */
 export function controller(tool: string, component: string, namespace: string): unknown {
   const labels = { 'app.kubernetes.io/part-of': tool, 'app.kubernetes.io/component': component };
-  return deployment(tool === 'argocd' ? `${tool}-${component}` : component, namespace, labels);
+  return deployment(component, namespace, labels);
 }
 
 export function deployment(
