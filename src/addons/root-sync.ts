@@ -20,6 +20,7 @@ import type { LiveObject, Manifest, ObjectServer } from '../kubernetes/port.ts';
 import { isOwnObject, type LiveAddon } from './live-addon.ts';
 import type { Recipe } from './recipe.ts';
 import { releaseChanges } from './release-changes.ts';
+import { withResourceHealth } from '../kubernetes/addons/argo-health.ts';
 
 interface RootQuery {
   readonly addon: LiveAddon;
@@ -38,11 +39,11 @@ export async function observeRoot(
     (one) => dependsOnRepository(one) && !own.some((live) => keyOf(live) === keyOf(one)),
   );
   const found = await Promise.all(others.map((one) => kinds.find(referenceOf(one), { signal })));
-  const all = [...own, ...found.flatMap(({ live }) => live ?? [])];
+  const all = await withResourceHealth(server, [...own, ...found.flatMap(({ live }) => live ?? [])], signal);
   const unsynced = unreadyLines(all);
   if (addon.inventory?.isSyncDue === true)
     return { unsynced, awaited: unreadyLines(all.filter((one) => !hasNothingToApply(one))) };
-  return { unsynced, awaited: firstSyncOf(all).hasSynced ? [] : unreadyLines(own) };
+  return { unsynced, awaited: firstSyncOf(all).hasSynced ? [] : unreadyLines(all.slice(0, own.length)) };
 }
 
 /** Adds the roots that a release of the bootstrap chain has brought. */

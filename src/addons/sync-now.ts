@@ -7,6 +7,8 @@ import { isSuspended } from '../kubernetes/addons/state.ts';
 
 const FLUX_REQUEST = 'reconcile.fluxcd.io/requestedAt';
 const ARGO_REQUEST = 'argocd.argoproj.io/refresh';
+/** Its value is free. The controller removes it only after a success. */
+const SET_REQUEST = 'argocd.argoproj.io/application-set-refresh';
 /** Sources come before the objects that depend on them. */
 const KINDS = ['GitRepository', 'Kustomization', 'Application'];
 const SYNC_TIMEOUT_MS = 60_000;
@@ -24,7 +26,7 @@ export async function syncNow(
 ): Promise<boolean> {
   const deadline = monotonic(clock) + SYNC_TIMEOUT_MS;
   const mark = new Date(clock.now()).toISOString();
-  for (const kind of KINDS) {
+  for (const kind of [...KINDS, 'ApplicationSet']) {
     const ofKind = objects.filter(({ reference }) => reference.kind === kind);
     for (const address of await requestSync(server, ofKind, mark, signal))
       while (!isRequestHandled(await server.get(address, { signal }), mark)) {
@@ -45,7 +47,8 @@ export async function requestSync(
   const asked: ObjectAddress[] = [];
   for (const { address, live } of objects) {
     if (address === undefined || live === undefined || isSuspended(live)) continue;
-    const annotations = live.kind === 'Application' ? { [ARGO_REQUEST]: 'hard' } : { [FLUX_REQUEST]: mark };
+    const key = live.kind === 'ApplicationSet' ? SET_REQUEST : FLUX_REQUEST;
+    const annotations = live.kind === 'Application' ? { [ARGO_REQUEST]: 'hard' } : { [key]: mark };
     await server.merge(address, { metadata: { annotations } }, { signal });
     asked.push(address);
   }
@@ -55,5 +58,6 @@ export async function requestSync(
 function isRequestHandled(live: LiveObject | undefined, mark: string): boolean {
   if (live === undefined || live.kind === 'Application')
     return live?.metadata.annotations?.[ARGO_REQUEST] === undefined;
+  if (live.kind === 'ApplicationSet') return live.metadata.annotations?.[SET_REQUEST] === undefined;
   return map(live, 'status')['lastHandledReconcileAt'] === mark;
 }

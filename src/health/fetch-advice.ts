@@ -53,7 +53,7 @@ interface Login {
 }
 
 function loginOf(cluster: Cluster, live: LiveObject, repository: RepositoryUrl): Login {
-  const tool = live.kind === 'Application' ? 'argocd' : 'flux';
+  const tool = live.kind.startsWith('Application') ? 'argocd' : 'flux';
   const wants = gitOpsOf(cluster)[tool];
   const place = `\`gitops.${tool}.credentials\``;
   const secret = text(map(map(live, 'spec'), 'secretRef'), 'name');

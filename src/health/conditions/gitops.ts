@@ -6,6 +6,8 @@ import { skipped, succeeded, waiting, type HealthCheck, type Verdict } from '../
 import { askKubernetes } from '../ask-kubernetes.ts';
 import { fetchAdvice } from '../fetch-advice.ts';
 import { optional } from '../../base/record.ts';
+import { withResourceHealth } from '../../kubernetes/addons/argo-health.ts';
+import { APPLICATION_SETS } from '../../kubernetes/addons/first-sync.ts';
 
 /** A Kustomization may only repeat the failure of its HelmRelease, so it comes later. */
 const KINDS = [
@@ -28,8 +30,8 @@ export const gitOps: HealthCheck = {
     askKubernetes(input, async ({ objects }) => {
       const list = async (kinds: readonly ObjectSelection[]): Promise<readonly LiveObject[]> =>
         (await Promise.all(kinds.map((kind) => objects.list(kind, { signal: input.signal })))).flat();
-      const [sources, synced] = await Promise.all([list(SOURCES), list(KINDS)]);
-      const all = [...sources, ...synced];
+      const [sources, synced] = await Promise.all([list([...SOURCES, APPLICATION_SETS]), list(KINDS)]);
+      const all = await withResourceHealth(objects, [...sources, ...synced], input.signal);
       const advice = new Map(all.map((live) => [objectText(referenceOf(live)), fetchAdvice(input.cluster, live)]));
       const unsynced = unsyncedObjects(all, input.now).map((one) => ({
         ...one,

@@ -7,6 +7,7 @@ import { argoError, isSuspended, stateOf, unreadyLines } from './state.ts';
 import { syncedRevisionsOf, type SyncedRevision } from './synced-revisions.ts';
 import { sourceError } from './fetch-failure.ts';
 import type { FoundObject } from './kinds.ts';
+import { withResourceHealth } from './argo-health.ts';
 
 /** Each kind comes before those that depend on it. */
 const KINDS = [
@@ -16,6 +17,8 @@ const KINDS = [
   { kind: 'Kustomization', apiVersion: 'kustomize.toolkit.fluxcd.io/v1', plural: 'kustomizations' },
   { kind: 'Application', apiVersion: 'argoproj.io/v1alpha1', plural: 'applications' },
 ] as const;
+
+export const APPLICATION_SETS = { apiVersion: 'argoproj.io/v1alpha1', plural: 'applicationsets' } as const;
 
 export interface FirstSync {
   /** The tool has applied objects from its repository at least once. */
@@ -30,15 +33,18 @@ export interface FirstSync {
 
 export async function readFirstSync(server: ObjectServer, signal: AbortSignal): Promise<FirstSync> {
   const lists = KINDS.map(({ apiVersion, plural }) => server.list({ apiVersion, plural }, { signal }));
-  return firstSyncOf((await Promise.all(lists)).flat());
+  const all = (await Promise.all(lists)).flat();
+  const sync = firstSyncOf(all);
+  return sync.unready.length === 0 ? sync : firstSyncOf(await withResourceHealth(server, all, signal));
 }
 
 type FailedSource = FoundObject & { readonly live: LiveObject };
 
-/** The sources and Applications whose last attempt has failed. */
+/** The sources, Applications and ApplicationSets whose last attempt has failed. */
 export async function readFailedSources(server: ObjectServer, signal: AbortSignal): Promise<readonly FailedSource[]> {
   const found: FailedSource[] = [];
-  for (const { apiVersion, plural } of KINDS.filter(({ kind }) => /Repository|Application/.test(kind)))
+  const kinds = [...KINDS.filter(({ kind }) => /Repository|Application/.test(kind)), APPLICATION_SETS];
+  for (const { apiVersion, plural } of kinds)
     for (const live of await server.list({ apiVersion, plural }, { signal })) {
       const { name, namespace = 'default' } = live.metadata;
       const address = { apiVersion, plural, namespace, name };

@@ -2,6 +2,8 @@
 import { map, number, objects, text } from '../objects.ts';
 import type { LiveObject } from '../port.ts';
 import { objectText, referenceOf } from './manifests.ts';
+import { shellWord } from '../../base/shell-word.ts';
+import { resourceCause, retriedSync, terminateArguments } from './argo-status.ts';
 
 export type ObjectState =
   | { readonly kind: 'current' }
@@ -105,39 +107,15 @@ function daemonSet(_: LiveObject, status: Json): ObjectState {
 /** The state of an Argo CD Application, which has no Ready condition. */
 function application(object: LiveObject, status: Json): ObjectState {
   const [sync, health] = [text(map(status, 'sync'), 'status'), text(map(status, 'health'), 'status')];
+  // After a revert the Application is in sync and healthy, but the retries of the bad commit still block every later one.
+  const retried = retriedSync(object);
+  if (retried !== undefined) return { kind: 'failed', why: argoError(object) ?? retried.why };
   // Suspended is the health of a CronJob or Deployment that Git has paused.
   if (sync === 'Synced' && (health === 'Healthy' || health === 'Suspended')) return CURRENT;
   const operation = map(status, 'operationState');
-  const why =
-    argoError(object) ?? argoResourceCause(status) ?? text(operation, 'message') ?? 'no sync has finished yet';
+  const why = argoError(object) ?? resourceCause(status) ?? text(operation, 'message') ?? 'no sync has finished yet';
   if (['Error', 'Failed'].includes(text(operation, 'phase') ?? '')) return { kind: 'failed', why };
   return progressing(`sync ${sync ?? 'Unknown'}, health ${health ?? 'Unknown'}: ${why}`);
-}
-
-/** The first resource that failed to sync, is unhealthy or still differs. The message of the operation may only say that it succeeded. */
-function argoResourceCause(status: Json): string | undefined {
-  const line = (one: Json, why = ''): string =>
-    `${text(one, 'kind')} ${[text(one, 'namespace'), text(one, 'name')].filter(Boolean).join('/')}: ${why}`;
-  const operation = map(status, 'operationState');
-  const failed = objects(map(operation, 'syncResult')['resources']).find(
-    (one) => one['status'] === 'SyncFailed' || one['hookPhase'] === 'Failed',
-  );
-  if (failed !== undefined) return line(failed, text(failed, 'message'));
-  if (operation['phase'] !== 'Succeeded') return undefined;
-  const resources = objects(status['resources']);
-  const unhealthy = ['Degraded', 'Missing', 'Progressing']
-    .map((state) => resources.find((one) => map(one, 'health')['status'] === state))
-    .find(Boolean);
-  if (unhealthy !== undefined) {
-    const health = map(unhealthy, 'health');
-    return line(unhealthy, text(health, 'message') ?? text(health, 'status'));
-  }
-  const differing = resources.find((one) => one['status'] === 'OutOfSync');
-  if (differing === undefined) return text(map(status, 'health'), 'message') ?? 'its resources are applied';
-  return line(
-    differing,
-    differing['requiresPruning'] === true ? 'it has left Git, and is not pruned' : 'it differs from Git',
-  );
 }
 
 function deployment(object: LiveObject, status: Json): ObjectState {
@@ -198,7 +176,11 @@ function conditionOf(status: Json, type: string): Condition | undefined {
 export function unreadyLines(all: readonly LiveObject[]): readonly string[] {
   return all.flatMap((object) => {
     const state = stateOf(object);
-    return state.kind === 'current' || isSuspended(object) ? [] : `${objectText(referenceOf(object))}: ${state.why}`;
+    if (state.kind === 'current' || isSuspended(object)) return [];
+    const line = `${objectText(referenceOf(object))}: ${state.why}`;
+    if (retriedSync(object)?.isOutdated !== true) return line;
+    const words = terminateArguments(object.metadata.namespace ?? 'default', object.metadata.name);
+    return `${line}; \`kubectl ${words.map((word) => shellWord(word)).join(' ')}\` ends that sync`;
   });
 }
 

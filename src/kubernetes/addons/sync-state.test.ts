@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import type { LiveObject } from '../port.ts';
 import { unreadyLines } from './state.ts';
 import { unsyncedObjects } from './sync-state.ts';
+import { fetchFailureOf } from './fetch-failure.ts';
 
 const NOW = Date.parse('2026-01-01T12:00:00Z');
 const ago = (minutes: number): string => new Date(NOW - minutes * 60_000).toISOString();
@@ -66,6 +67,13 @@ const operation = (phase: string, minutes: number, more = {}) => ({
   operationState: { phase, message: 'some tasks', startedAt: ago(minutes), ...more },
 });
 const WEB = { kind: 'Deployment', namespace: 'x', name: 'web' };
+const retry = (retryCount: number, revision: string, status = 'SyncFailed') =>
+  operation('Running', 1, {
+    retryCount,
+    syncResult: { revision, resources: [{ ...WEB, status, message: 'invalid' }] },
+  });
+const applicationSet = (status: string) =>
+  live('ApplicationSet a', { conditions: [condition('ErrorOccurred', status, '', 'no such project')] });
 
 test.for<readonly [string, LiveObject, string | undefined, string?]>([
   ['created suspended', PARKED, 'suspended'],
@@ -122,8 +130,29 @@ test.for<readonly [string, LiveObject, string | undefined, string?]>([
   ['an Application that is synced by hand', application('OutOfSync', 'Healthy', {}, {}), 'suspended'],
   ['a degraded one that is synced by hand', application('OutOfSync', 'Degraded', {}, {}), 'failed'],
   ['a syncing Application', application('OutOfSync', 'Missing', operation('Running', 1)), 'progressing'],
+  ['a sync that has failed once', application('OutOfSync', 'Missing', retry(1, 'r1')), 'progressing', 'invalid'],
+  ['a sync that has failed again', application('OutOfSync', 'Missing', retry(2, 'r1')), 'failed', 'x/web: invalid'],
+  ['a retry that gets further', application('OutOfSync', 'Progressing', retry(4, 'r1', 'Synced')), 'progressing'],
+  ['retries after a revert', application('Synced', 'Healthy', retry(4, 'a'.repeat(40))), 'failed', 'older commit'],
+  ['retries without a comparison', application('Unknown', 'Healthy', retry(4, 'r0')), 'failed', 'and is retried'],
+  [
+    'a retry that no resource explains',
+    application(
+      'OutOfSync',
+      'Healthy',
+      operation('Running', 1, { retryCount: 2, message: 'denied. Retrying attempt #2' }),
+    ),
+    'failed',
+    'is retried: denied',
+  ],
+  ['a sound ApplicationSet', applicationSet('False'), undefined],
+  ['a broken ApplicationSet', applicationSet('True'), 'failed', 'no such project'],
   ['a stuck Application', application('OutOfSync', 'Missing', operation('Running', 60)), 'failed'],
-  ['a degraded Application', application('Synced', 'Degraded', { resources: [{ ...WEB, status: 'Synced' }] }), 'failed'],
+  [
+    'a degraded Application',
+    application('Synced', 'Degraded', { resources: [{ ...WEB, status: 'Synced' }] }),
+    'failed',
+  ],
   ['an Application with starting pods', application('Synced', 'Progressing'), 'progressing'],
   [
     'a degraded Application of Argo CD 2, which records the health of resources',
@@ -178,4 +207,12 @@ test.each([
 
 test('no run waits for a suspended object', () => {
   expect(unreadyLines([PARKED, BROKEN])).toEqual(['Kustomization x/a: no such file']);
+});
+
+test("a refused login of an ApplicationSet is traced to its generator's repository", () => {
+  const url = 'https://git.example/ops';
+  const conditions = [condition('ErrorOccurred', 'True', '', 'failed to list refs: authentication required')];
+  const generators = [{ matrix: { generators: [{ clusters: {} }, { git: { repoURL: url } }] } }];
+
+  expect(fetchFailureOf(live('ApplicationSet a', { conditions }, { generators }))).toEqual({ cause: 'login', url });
 });

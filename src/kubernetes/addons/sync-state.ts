@@ -3,6 +3,7 @@ import { map, objects, text } from '../objects.ts';
 import type { LiveObject } from '../port.ts';
 import { objectText, referenceOf } from './manifests.ts';
 import { argoError, currentCondition, isSuspended, releaseFailure, stateOf } from './state.ts';
+import { applicationSetError, resourceName, resourcesWithHealth, retriedSync } from './argo-status.ts';
 
 /** An object of Flux or Argo CD that is not known to be in sync. */
 export interface UnsyncedObject {
@@ -15,6 +16,8 @@ export interface UnsyncedObject {
   readonly blockedBy?: string;
   /** The tool has never applied it. */
   readonly isNew?: true;
+  /** Argo CD retries the failed sync of an older revision, and so does not try the newest. */
+  readonly retriesOlderRevision?: true;
   /** Present if the Git server refuses the fetch for a known cause. */
   readonly advice?: FetchAdvice;
 }
@@ -64,10 +67,15 @@ export function unsyncedObjects(all: readonly LiveObject[], now = Infinity): rea
 function judge(live: LiveObject, all: ReadonlyMap<string, LiveObject>, now: number): UnsyncedObject | undefined {
   const object = nameOf(live);
   if (isSuspended(live)) return { object, state: 'suspended', why: 'it is suspended' };
+  if (live.kind === 'ApplicationSet') {
+    const error = applicationSetError(live);
+    return error === undefined ? undefined : { object, state: 'failed', why: error };
+  }
   if (stateOf(live).kind === 'current') return undefined;
   const why = whyOf(live);
   const failure = live.kind === 'Application' ? argoFailure(live) : fluxFailure(live);
-  if (failure !== undefined) return { object, state: 'failed', why: failure };
+  const outdated = retriedSync(live)?.isOutdated === true && { retriesOlderRevision: true as const };
+  if (failure !== undefined) return { object, state: 'failed', why: failure, ...outdated };
   if (awaitsManualSync(live)) return { object, state: 'suspended', why: 'its automatic sync is off' };
   const isNew = !hasApplied(live) && { isNew: true as const };
   return now - workingSince(live, all) < PATIENCE_MINUTES * 60_000
@@ -115,12 +123,20 @@ function isWaiting(live: LiveObject): boolean {
 
 /** The dependencies and sources of a waiting object. */
 function awaitedBy(live: LiveObject | undefined): readonly string[] {
+  if (live?.kind === 'Application') return degradedChildren(live);
   if (live === undefined || !isWaiting(live) || releaseFailure(live) !== undefined) return [];
   const dependencies = objects(map(live, 'spec')['dependsOn']).map((one) =>
     referredTo(live, { ...one, kind: live.kind }),
   );
   const chart = text(map(live, 'status'), 'helmChart');
   return [...dependencies, ...sourcesOf(live), ...(chart === undefined ? [] : [`HelmChart ${chart}`])];
+}
+
+/** The Applications and ApplicationSets whose failure a parent only repeats. */
+function degradedChildren(live: LiveObject): readonly string[] {
+  if (stateOf(live).kind === 'failed' || argoError(live) !== undefined) return [];
+  const names = resourcesWithHealth(map(live, 'status'), 'Degraded').map(resourceName);
+  return names.every((name) => /^Application(Set)? /.test(name)) ? names : [];
 }
 
 function sourcesOf(live: LiveObject): readonly string[] {

@@ -1,8 +1,9 @@
 import type { Detection, Rule } from '../../rule.ts';
-import { conditional, inspect, type Remedy } from '../../remedy.ts';
+import { conditional, cure, inspect, type Remedy } from '../../remedy.ts';
 import type { Condition } from '../../condition.ts';
 import { counted } from '../../../base/plural.ts';
 import { fetchRemedy } from '../../fetch-advice.ts';
+import { terminateArguments } from '../../../kubernetes/addons/argo-status.ts';
 
 const TITLE = 'GitOps is not in sync';
 /** A webhook that is down fails every object at once. */
@@ -54,7 +55,7 @@ export function syncFaults(conditions: readonly Condition[]): readonly SyncFault
     failed.filter(({ advice }) => advice?.text === text).map(({ object }) => object);
   return failed
     .filter(({ object, advice }) => advice === undefined || alike(advice.text)[0] === object)
-    .map(({ object, why, advice }): SyncFault => {
+    .map(({ object, why, advice, retriesOlderRevision }): SyncFault => {
       const group = advice === undefined ? [object] : alike(advice.text);
       const blocked = group.length - 1 + all.filter(({ blockedBy = '' }) => group.includes(blockedBy)).length;
       const line = `${object}: ${why}${blocked === 0 ? '' : ` (this blocks ${counted(blocked, 'other object')})`}`;
@@ -65,6 +66,15 @@ export function syncFaults(conditions: readonly Condition[]): readonly SyncFault
           remedy: [...fetchRemedy(advice), ' Then run ', conditional('ichor apply'), '.'],
         };
       const [kind = '', namespace = '', name = ''] = object.split(/[ /]/);
+      if (retriesOlderRevision === true)
+        return {
+          subject: object,
+          line,
+          remedy: [
+            cure('kubectl', ...terminateArguments(namespace, name)),
+            ' ends that sync, so that Argo CD can sync the newest revision. With a negative `retry.limit`, it never ends by itself. If the newest revision has the same fault, push the correction first.',
+          ],
+        };
       // Other projects have a kind Application too.
       const resource = kind === 'Application' ? 'applications.argoproj.io' : kind.toLowerCase();
       return {

@@ -28,7 +28,7 @@ export class AwaitedPod {
   /** Undefined unless the wait is for a workload, named as by `objectText`. A failed query never fails the step. */
   async note(waitingFor: string, seen: Observation | undefined, signal: AbortSignal): Promise<string | undefined> {
     const [workload, kind = '', namespace = '', name = ''] =
-      /^(DaemonSet|Deployment|StatefulSet) ([\w.-]+)\/([\w.-]+)/.exec(waitingFor) ?? [];
+      /(?:^|health \w+: )(DaemonSet|Deployment|StatefulSet) ([\w.-]+)\/([\w.-]+)/.exec(waitingFor) ?? [];
     const now = monotonic(this.#tools.clock);
     if (workload !== this.#workload) [this.#workload, this.#askedAt, this.#note] = [workload, now, undefined];
     const server = workload === undefined ? undefined : this.#tools.kubernetes?.()?.objects;

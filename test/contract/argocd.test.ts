@@ -1,0 +1,73 @@
+/** A cluster that Argo CD runs. The tests of each group use one cluster in sequence. */
+import { beforeAll, describe, expect, test } from 'vitest';
+import type { Fields } from '../../src/base/record.ts';
+import { addonState } from '../../src/lifecycle/add-ons/addon-state.ts';
+import { chainWorld, type ChainOptions } from '../support/chain-repository.ts';
+import type { OperatorWorld } from '../support/example-world.ts';
+import { install, object, ofArgoCd, updateAs, workload } from '../support/foreign-addons.ts';
+
+const ROOT = { apiVersion: 'argoproj.io/v1alpha1', plural: 'applications', namespace: 'argocd', name: 'cluster' };
+const DEPLOYMENTS = { apiVersion: 'apps/v1', plural: 'deployments', namespace: 'argocd' };
+
+const open = (keys = '', options: ChainOptions = {}) =>
+  chainWorld(`gitops: { argocd: { repo: "https://git.example/ops", ${keys} } }`, {
+    cni: 'flannel',
+    hasTalosDns: true,
+    ...options,
+  });
+
+describe('a failure is named in the diagnosis and in the line of a wait', { timeout: 300_000 }, () => {
+  let world: OperatorWorld;
+  const annotate = (annotations: Fields, address = ROOT) =>
+    updateAs(world, 'test', address, { metadata: { annotations } });
+  const reports = async () => {
+    const { causes, observation } = await world.status();
+    const own = causes.filter(({ rule }) => rule === 'gitops-not-in-sync');
+    const waits = addonState('gitops', observation).installed?.unsynced ?? [];
+    return [...own.map(({ evidence, remedy }) => `${evidence[0]} ${remedy}`), ...waits];
+  };
+  const inBoth = (pattern: RegExp) => [expect.stringMatching(pattern), expect.stringMatching(pattern)];
+
+  beforeAll(async () => {
+    world = await open();
+    await world.apply();
+  }, 300_000);
+
+  test.each([
+    ['simulated/failure', 'replicas: Invalid value', /is retried: Deployment .*replicas: Invalid value/],
+    ['simulated/unknown-kind', 'ServiceMonitor', /is retried: .*could not find ServiceMonitor/],
+  ])('a retried sync with %s', async (key, value, pattern) => {
+    annotate({ [key]: value });
+
+    expect(await reports()).toEqual(inBoth(pattern));
+    annotate({ [key]: null });
+  });
+
+  test('retries of an older commit, which the printed patch ends', async () => {
+    annotate({ 'simulated/failure': 'invalid', 'simulated/failed-commit': 'a'.repeat(40) });
+    const said = await reports();
+    expect(said).toEqual(inBoth(/older commit aaaaaaa.*kubectl -n argocd patch applications.argoproj.io\/cluster/));
+
+    updateAs(world, 'kubectl', ROOT, JSON.parse(/\{.*\}/.exec(said[0] ?? '')?.[0] ?? ''));
+
+    expect(await reports()).toEqual([]);
+  });
+
+  test('a broken ApplicationSet, whose parent is no second fault', async () => {
+    const set = { ...ROOT, plural: 'applicationsets', name: 'addons' };
+    await install(world, [object('ApplicationSet argocd/addons', { spec: {} }, ofArgoCd('cluster'))]);
+    annotate({ 'simulated/failure': 'map has no entry' }, set);
+
+    expect(await reports()).toEqual(inBoth(/ApplicationSet argocd\/addons: map has no entry/));
+    annotate({ 'simulated/failure': null }, set);
+  });
+
+  test('the workload of a degraded Application', async () => {
+    await install(world, ['db', 'shop'].map((name) => workload(`Deployment web/${name}`, '1', ofArgoCd('cluster'))));
+    const template = { metadata: { annotations: { 'simulated/exits-with': 'no such file' } } };
+    updateAs(world, 'test', { ...DEPLOYMENTS, namespace: 'web', name: 'shop' }, { spec: { template } });
+    await world.clock.advance(600_000);
+
+    expect(await reports()).toEqual(inBoth(/health Degraded: Deployment web\/shop: /));
+  });
+});
