@@ -39,3 +39,20 @@ test.each([
 
   expect([sync.hasSynced, sync.unready.length > 0]).toEqual([hasSynced, isAwaited]);
 });
+
+const syncedAt = (revision: string) =>
+  object('Application', { spec: { source: { repoURL: 'a' } }, status: { sync: { status: 'Synced', revision } } });
+const TRACKED = { 'argocd.argoproj.io/instance': 'one' };
+
+test.each([
+  ['comes from a root', [syncedAt('old')], TRACKED, ['old']],
+  ['was made by hand', [syncedAt('old')], {}, ['old', 'new']],
+  ['manages itself', [], TRACKED, ['new']],
+])('the revisions of the roots, if an ApplicationSet %s', (_, others, labels, expected) => {
+  const child = syncedAt('new');
+  const metadata = { ...child.metadata, ownerReferences: [{ kind: 'ApplicationSet', name: 'one' }] };
+
+  const { revisions } = firstSyncOf([...others, { ...child, metadata }], [object('ApplicationSet', {}, labels)]);
+
+  expect(revisions.map(({ revision }) => revision)).toEqual(expected);
+});

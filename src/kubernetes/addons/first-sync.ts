@@ -34,8 +34,9 @@ export interface FirstSync {
 export async function readFirstSync(server: ObjectServer, signal: AbortSignal): Promise<FirstSync> {
   const lists = KINDS.map(({ apiVersion, plural }) => server.list({ apiVersion, plural }, { signal }));
   const all = (await Promise.all(lists)).flat();
-  const sync = firstSyncOf(all);
-  return sync.unready.length === 0 ? sync : firstSyncOf(await withResourceHealth(server, all, signal));
+  const sets = all.some((one) => setNameOf(one) !== undefined) ? await server.list(APPLICATION_SETS, { signal }) : [];
+  const sync = firstSyncOf(all, sets);
+  return sync.unready.length === 0 ? sync : firstSyncOf(await withResourceHealth(server, all, signal), sets);
 }
 
 type FailedSource = FoundObject & { readonly live: LiveObject };
@@ -53,16 +54,16 @@ export async function readFailedSources(server: ObjectServer, signal: AbortSigna
   return found;
 }
 
-export function firstSyncOf(all: readonly LiveObject[]): FirstSync {
+export function firstSyncOf(all: readonly LiveObject[], sets: readonly LiveObject[] = []): FirstSync {
   const hasSynced = all.filter(appliesRepository).some(hasApplied);
-  const roots = all.filter(isRoot);
+  const roots = rootsAmong(all, sets);
   const isInSync = roots.filter(appliesRepository).some((root) => stateOf(root).kind === 'current');
   // A new FluxInstance has no status, and so looks ready before its operator has made the Kustomization.
   const starting = hasSynced ? [] : roots.filter(startsSync);
   return {
     hasSynced,
     revisions: syncedRevisionsOf(roots.filter(appliesRepository), all),
-    hasOtherRoot: all.some((one) => startsSync(one) && ownerOf(one).kind !== 'ichor' && isRoot(one)),
+    hasOtherRoot: roots.some((one) => startsSync(one) && ownerOf(one).kind !== 'ichor'),
     unready: isInSync ? [] : [...unreadyLines(roots), ...starting.map(notStartedLine)],
   };
 }
@@ -106,6 +107,22 @@ function hasApplied(object: LiveObject): boolean {
     objects(status['history']).some((entry) => 'deployedAt' in entry) ||
     text(map(status, 'sync'), 'status') === 'Synced'
   );
+}
+
+/** A generated Application has no tracking mark, so its ApplicationSet answers for it. */
+function rootsAmong(all: readonly LiveObject[], sets: readonly LiveObject[]): readonly LiveObject[] {
+  const synced = sets.filter((set) => ['argocd', 'flux'].includes(ownerOf(set, { isMarkEnough: true }).kind));
+  const unmarked = all.filter(isRoot);
+  const roots = unmarked.filter(
+    (one) =>
+      !synced.some(({ metadata }) => metadata.name === setNameOf(one) && metadata.namespace === one.metadata.namespace),
+  );
+  // An ApplicationSet at the top may be managed by one of its own Applications.
+  return roots.some(appliesRepository) ? roots : unmarked;
+}
+
+function setNameOf({ metadata }: LiveObject): string | undefined {
+  return text(objects(metadata['ownerReferences']).find(({ kind }) => kind === 'ApplicationSet') ?? {}, 'name');
 }
 
 /** A root was not made by another sync. It may manage itself. */
