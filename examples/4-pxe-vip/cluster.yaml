@@ -86,3 +86,6 @@ patches:
     kind: WatchdogTimerConfig
     device: /dev/watchdog0
     timeout: 2m0s
+
+# The lab's Argo CD manages itself as the release argo-cd. To bootstrap such a repository, name that release, or two would run:
+# gitops: { argocd: { release: argo-cd, repo: "https://git.example/home/ops", path: bootstrap } }

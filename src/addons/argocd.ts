@@ -7,30 +7,46 @@ import { isPath, locateChart } from '../spec/chart-mirror.ts';
 import type { ArgoCdWants, PullSecret } from '../spec/gitops.ts';
 import type { Cluster } from '../spec/model.ts';
 import { merge } from '../base/merge.ts';
-import type { Recipe, SecretRecipe } from './recipe.ts';
+import { fieldsOf, textField, type Fields } from '../base/record.ts';
+import type { ChartSource, Recipe, SecretRecipe } from './recipe.ts';
 
 const NAMESPACE = 'argocd';
 const LOCAL_CLUSTER = 'https://kubernetes.default.svc';
+const DEFAULT_RELEASE = 'argocd';
+/** Set unless the file names the release. With a name, the chart must name the workloads as it does for that release in Git. */
+const DEFAULT_NAMES = { fullnameOverride: 'argocd' };
 
-export function argoCdRecipe(cluster: Cluster, wants: ArgoCdWants): Recipe {
-  const { version, values = {}, repo, manifests, mirror, pullSecrets = [] } = wants;
+/** `running` is the name of the Helm release in the cluster, if there is one. */
+export function argoCdRecipe(cluster: Cluster, wants: ArgoCdWants, running?: string): Recipe {
+  const { version, release, values = {}, repo, manifests, mirror, pullSecrets = [] } = wants;
   const imagePullSecrets = pullSecrets.map(({ name }) => ({ name }));
   const hasPullSecrets = pullSecrets.length > 0;
+  const chart = (name: string | undefined): ChartSource => ({
+    kind: 'chart',
+    ...locateChart({ chart: 'argo-cd', repository: 'https://argoproj.github.io/argo-helm' }, mirror),
+    release: name ?? DEFAULT_RELEASE,
+    namespace: NAMESPACE,
+    values: merge(
+      {
+        ...(name === undefined && DEFAULT_NAMES),
+        ...chartValues(wants),
+        ...(hasPullSecrets && { global: { imagePullSecrets } }),
+      },
+      values,
+    ),
+  });
+  const server = serverName(chart(release && (running ?? release)));
   return {
     name: 'gitops',
     product: 'argocd',
     title: 'Argo CD',
     ...(version === undefined ? {} : { version }),
     ...(manifests === undefined && !isPath(mirror?.chart ?? '') ? { latest: '10.1.1' } : {}),
+    // The name counts only for a first install, so a new one must not look like an update.
+    ...(release !== undefined && { digestedSource: chart(undefined), keptValues: DEFAULT_NAMES }),
     source:
       manifests === undefined
-        ? {
-            kind: 'chart',
-            ...locateChart({ chart: 'argo-cd', repository: 'https://argoproj.github.io/argo-helm' }, mirror),
-            release: 'argocd',
-            namespace: NAMESPACE,
-            values: merge({ ...chartValues(wants), ...(hasPullSecrets && { global: { imagePullSecrets } }) }, values),
-          }
+        ? chart(release)
         : {
             kind: 'files',
             places: manifests,
@@ -51,8 +67,26 @@ export function argoCdRecipe(cluster: Cluster, wants: ArgoCdWants): Recipe {
       ...(repo === undefined ? [] : [repositorySecret({ ...wants, repo })]),
       ...pullSecrets.map(pullSecret),
     ],
-    next: `\`kubectl port-forward -n ${NAMESPACE} service/argocd-server 8443:443\` serves the Argo CD UI at https://localhost:8443, for the user admin; get the initial password with \`kubectl get secret -n ${NAMESPACE} argocd-initial-admin-secret -o jsonpath='{.data.password}' | base64 -d\``,
+    next: `\`kubectl port-forward -n ${NAMESPACE} service/${server} 8443:443\` serves the Argo CD UI at https://localhost:8443, for the user admin; get the initial password with \`kubectl get secret -n ${NAMESPACE} argocd-initial-admin-secret -o jsonpath='{.data.password}' | base64 -d\``,
   };
+}
+
+/** The name that the chart gives to the Service of the UI. */
+function serverName({ release, values }: ChartSource): string {
+  const name = textField(values, 'nameOverride') ?? 'argocd';
+  const prefix = textField(values, 'fullnameOverride') || (release.includes(name) ? release : `${release}-${name}`);
+  return `${prefix}-${textField(fieldsOf(values['server']), 'name') ?? 'server'}`.slice(0, 63).replace(/-$/, '');
+}
+
+/** The values for a release that Ichor owns. One that was installed under a name keeps its workloads' names when the file loses the key. */
+export function withRunningNames(
+  values: Fields,
+  { written }: Recipe,
+  running: { readonly name: string; readonly values: Fields },
+): Fields {
+  const isOverridden = [running.values, written?.values ?? {}].some((one) => 'fullnameOverride' in one);
+  const { fullnameOverride: _, ...others } = values;
+  return isOverridden || running.name === DEFAULT_RELEASE ? values : others;
 }
 
 /** The objects and Secrets for an Argo CD that the user's own chart installs. It has none that the file does not ask for, which could shadow the user's. */
@@ -76,7 +110,6 @@ const SERVER_SIDE_DIFF = { 'controller.diff.server.side': 'true' };
 
 function chartValues({ credentials: { knownHosts } = {} }: ArgoCdWants): Readonly<Record<string, unknown>> {
   return {
-    fullnameOverride: 'argocd',
     redisSecretInit: { enabled: false },
     // `extraHosts` adds to the public host keys that the chart ships.
     configs: { params: SERVER_SIDE_DIFF, ...(knownHosts !== undefined && { ssh: { extraHosts: knownHosts } }) },

@@ -51,3 +51,16 @@ test.each([
 
   expect(script?.text).toContain(`--install argocd ${words} --namespace`);
 });
+
+test.each([
+  ['argo-cd', '{}', 'argo-cd-argocd-server'],
+  ['my-argocd', '{}', 'my-argocd-server'],
+  ['cd', '{ nameOverride: own }', 'cd-own-server'],
+  ['cd', '{ fullnameOverride: own }', 'own-server'],
+])('the release %s with the values %s has the Service %s, and the same digest', async (name, values, service) => {
+  const recipe = await recipeOf('argo-cd', `release: ${name}, values: ${values}`);
+
+  expect(recipe.next).toContain(`service/${service} `);
+  expect(addonFiles(recipe, (place) => place)[0]?.text).toContain(`--install ${name} `);
+  expect(recipeText(recipe)).toBe(recipeText(await recipeOf('argo-cd', `values: ${values}`)));
+});

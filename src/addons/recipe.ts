@@ -17,7 +17,12 @@ export interface Recipe {
   /** The newest version that this Ichor knows to fit the cluster. */
   readonly latest?: string;
   /** The settings as written in the cluster file, without Ichor's defaults. */
-  readonly written?: { readonly version?: string; readonly values?: Fields; readonly mirror?: object };
+  readonly written?: {
+    readonly version?: string;
+    readonly values?: Fields;
+    readonly mirror?: object;
+    readonly release?: string;
+  };
   readonly source: ChartSource | FileSource;
   /** Replaces `source` if the source depends on the version. Excluded from the digest, so that upgrading Ichor restarts nothing. */
   readonly sourceFor?: (version: string) => ChartSource;

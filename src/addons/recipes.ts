@@ -22,11 +22,12 @@ export function recipesOf(cluster: Cluster, running: readonly RunningAddon[] = [
   const { cni } = cluster.network;
   const wants = cni.kind === 'none' ? cni.install : undefined;
   const { argocd, flux } = gitOpsOf(cluster);
+  const release = running.find(({ name }) => name === 'gitops')?.release?.name;
   const platform = {
     cni: wants === undefined ? [] : [{ ...cniRecipe(cluster, wants), written: wants }],
     kept: keptSecrets(cluster),
     gitops: [
-      ...(argocd === undefined ? [] : [{ ...argoCdRecipe(cluster, argocd), written: argocd }]),
+      ...(argocd === undefined ? [] : [{ ...argoCdRecipe(cluster, argocd, release), written: argocd }]),
       ...(flux === undefined ? [] : [{ ...fluxRecipe(cluster, flux), written: flux }]),
     ],
   };

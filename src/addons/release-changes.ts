@@ -7,6 +7,7 @@ import { isLocalChart, type ChartRequest } from './helm/commands.ts';
 import { isIchorsRevision } from './helm/records.ts';
 import type { LiveAddon } from './live-addon.ts';
 import { hasUnversionedManifests, type Recipe, installsRelease } from './recipe.ts';
+import { withRunningNames } from './argocd.ts';
 
 /** Keeps the running version unless the cluster file pins one. */
 export function wantedVersion(recipe: Recipe, running: string | undefined): string | undefined {
@@ -27,11 +28,14 @@ export function buildChartRequest(recipe: Recipe, addon: LiveAddon): ChartReques
   if (recipe.source.kind !== 'chart' || !installsRelease(recipe)) return undefined;
   const version = wantedVersion(recipe, running);
   const source = (version === undefined ? undefined : recipe.sourceFor?.(version)) ?? recipe.source;
+  // Under another name, Helm would install a second Argo CD. The path of a local chart need not end in the chart's name.
+  const keepsName = recipe.name === 'gitops' && (otherOwner === undefined || recipe.written?.release !== undefined);
   const isSameChart =
-    release !== undefined && (recipe.name === 'cni' || release.chart === source.chart.split('/').at(-1));
+    release !== undefined && (recipe.name === 'cni' || keepsName || release.chart === source.chart.split('/').at(-1));
   const { firstValues } = recipe;
   const isFirst = release === undefined && otherOwner === undefined && firstValues?.isFor(version ?? '') === true;
-  const values = withKeptValues(source.values, recipe, isFirst ? firstValues.values : release?.values);
+  const wanted = keepsName && release !== undefined ? withRunningNames(source.values, recipe, release) : source.values;
+  const values = withKeptValues(wanted, recipe, isFirst ? firstValues.values : release?.values);
   return { ...source, values, version, ...(isSameChart && { release: release.name, namespace: release.namespace }) };
 }
 

@@ -26,7 +26,10 @@ export function versionChange(
 ): VersionChange | undefined {
   const { source, name } = recipe;
   const to = preview?.version ?? wantedVersion(recipe, from);
-  const isSameSource = ONE_MINOR_AT_A_TIME.has(recipe.product) || name === 'cni' || isSourceOf(source, release);
+  // Argo CD's release may have another name than in the file.
+  const isArgoChart = name === 'gitops' && source.kind === 'chart' && release?.chart === 'argo-cd';
+  const isSameSource =
+    ONE_MINOR_AT_A_TIME.has(recipe.product) || name === 'cni' || isArgoChart || isSourceOf(source, release);
   return from !== undefined && to !== undefined && isSameSource && isOtherVersion(from, to) ? { from, to } : undefined;
 }
 

@@ -35,6 +35,8 @@ export interface RepositoryCredentials {
 }
 
 export interface ArgoCdWants extends RepositoryWants {
+  /** The name of the Helm release, for a first install. */
+  readonly release?: string;
   readonly mirror?: ChartMirror;
   readonly values?: Readonly<Record<string, unknown>>;
   readonly labels?: Readonly<Record<string, string>>;
@@ -66,11 +68,12 @@ export function gitOpsOf({ gitops = {}, file }: Cluster): { readonly argocd?: Ar
 type RawSettings = Readonly<Record<string, unknown>>;
 
 function argoCdOf(written: RawSettings, file: string): ArgoCdWants {
-  const { values, labels, annotations, pullSecrets, recurse } = written;
+  const { values, labels, annotations, pullSecrets, recurse, release } = written;
   return {
     ...repositoryOf(written, file),
     ...optional('mirror', mirrorOf(written, file)),
     ...(isRecord(values) && { values }),
+    ...(typeof release === 'string' && { release }),
     ...(recurse === true && { recurse }),
     ...(isRecord(labels) && { labels: pickStrings(labels, Object.keys(labels)) }),
     ...(isRecord(annotations) && { annotations: pickStrings(annotations, Object.keys(annotations)) }),

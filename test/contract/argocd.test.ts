@@ -71,3 +71,25 @@ describe('a failure is named in the diagnosis and in the line of a wait', { time
     expect(await reports()).toEqual(inBoth(/health Degraded: Deployment web\/shop: /));
   });
 });
+
+async function workloadNames(world: OperatorWorld): Promise<readonly string[]> {
+  const all = await world.withKubernetes(({ objects }) => objects.list(DEPLOYMENTS));
+  return all.map(({ metadata }) => metadata.name).toSorted();
+}
+
+test.each([
+  ['', 'argocd'],
+  ['release: argo-cd', 'argo-cd-argocd'],
+])('a release that was installed with %j keeps its names', async (first, prefix) => {
+  const inside = await open(first);
+  await inside.apply();
+
+  for (const [index, key] of ['release: other,', ''].entries()) {
+    const { plan } = await (await open(`${key} ${index === 0 ? '' : 'values: { a: 0 }'}`, { inside })).plan();
+    expect(plan.steps).toEqual([]);
+    expect(plan.findings.some(({ message }) => message.includes('keeps that name'))).toBe(key !== '');
+
+    expect(await (await open(`${key} values: { a: ${index} }`, { inside })).apply()).toMatchObject({ exit: 0 });
+    expect(await workloadNames(inside)).toEqual([`${prefix}-application-controller`, `${prefix}-server`]);
+  }
+}, 300_000);

@@ -59,7 +59,7 @@ const READ_BY_RUNS: readonly (readonly [RegExp, (cluster: Cluster) => unknown])[
   [/^literal/, ({ literal }) => literal],
   [/^chartLogins\./, ({ chartLogins }) => chartLogins],
   [/^podImages\./, podImages],
-  [/\.checkout$|argocd.*knownHosts$/, gitOpsOf],
+  [/\.checkout$|argocd.*(knownHosts|release)$/, gitOpsOf],
   [/^nodes\.\*\.(uuid|serial|proxmox\.vmid)$/, ({ nodes }) => nodes.map(({ identity }) => identity)],
   [/\.address\.(reserved|unmanaged)$/, ({ nodes }) => nodes.map(({ address }) => address)],
   [/\.boot\.(primary|backup|persistent|server)$/, ({ nodes }) => nodes.map(({ boot }) => boot)],

@@ -276,8 +276,8 @@ test.each<[string, readonly Manifest[], Fields, string]>([
   [
     'a release of Argo CD with a root that manages itself',
     [
-      argo(ofHelm('argocd', 'argocd')),
-      release('argocd/argocd', 'argo-cd 9.0.3', {
+      argo(ofHelm('argocd', 'argo-cd')),
+      release('argocd/argo-cd', 'argo-cd 9.0.3', {
         script: 'echo ${A}\nexit\n',
         configs: { secret: { githubSecret: 'hidden' } },
       }),
@@ -299,6 +299,7 @@ test.each<[string, readonly Manifest[], Fields, string]>([
     {
       argocd: {
         version: '9.0.3',
+        release: 'argo-cd',
         repo: 'git@git.lan:me/ops',
         path: 'apps',
         recurse: true,

@@ -104,6 +104,8 @@ export interface RunningProduct {
   readonly owner: string;
   /** The tag of the workload's image, if that is a version. */
   readonly version?: string;
+  /** For Argo CD from its chart: the name of the release, also if Argo CD has rendered it without Helm. */
+  readonly release?: string;
   readonly isIchors: boolean;
   readonly isReady: boolean;
   /** Why it is not ready. */
@@ -143,6 +145,11 @@ export async function listWorkloads(
 export function productOf({ kind, metadata: { name, labels = {} } }: LiveObject): string | undefined {
   if (kind === 'DaemonSet') return AGENTS[name];
   return GITOPS_TOOL_BY_LABELS[`${labels['app.kubernetes.io/part-of']} ${labels['app.kubernetes.io/component']}`];
+}
+
+/** The release for which a chart has rendered the workload. Argo CD may overwrite the workload's own label, but not its selector. */
+export function releaseNameOf(workload: LiveObject): string | undefined {
+  return text(map(map(map(workload, 'spec'), 'selector'), 'matchLabels'), 'app.kubernetes.io/instance');
 }
 
 /** True if the workload looks like a DNS server for pods. */
@@ -192,6 +199,7 @@ function runningProduct(product: string, live: LiveObject, owner: Owner): Runnin
     object: objectText({ ...live, name, ...(namespace === undefined ? {} : { namespace }) }),
     owner: ownerText(owner),
     ...optional('version', imageVersionOf(live)),
+    ...optional('release', product === 'argocd' ? releaseNameOf(live) : undefined),
     isIchors: owner.kind === 'ichor',
     isReady: state.kind === 'current',
     ...(state.kind === 'current' ? {} : { why: state.why }),

@@ -36,6 +36,7 @@ import { restartAddon } from './steps/restart-addon.ts';
 import { planAddonTest, isHeldBack } from './steps/try-addon.ts';
 import { chainFindings } from './chain-findings.ts';
 import { gitOpsToolOf, leavesCniToUser } from '../../spec/bootstrap/roles.ts';
+import { releaseNameFindings } from './argocd-release.ts';
 
 export function planAddons(draft: Draft): readonly Finding[] {
   const { cluster, observation } = draft.input;
@@ -70,7 +71,7 @@ function planAddon(draft: Draft, recipe: Recipe): readonly Finding[] {
     return [findingAt(cluster, { severity: 'error', rule, ...other }, path)];
   }
   const update = planUpdate(draft, recipe, wanted, state);
-  const findings = [...unresolvedAddonFindings(wanted, state), ...update.findings].map((one) =>
+  const findings = [...unresolvedAddonFindings(wanted, state), ...releaseNameFindings(recipe, wanted, observation), ...update.findings].map((one) =>
     findingAt(cluster, one, path),
   );
   if (findings.some(({ severity }) => severity === 'error')) return findings;

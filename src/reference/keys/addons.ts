@@ -119,6 +119,12 @@ export const ADDON_KEYS: KeyEntries = {
     'https://charts.home.example',
     'addon',
   ],
+  'gitops.argocd.release': [
+    'The name of the Helm release. If Argo CD manages itself, use the name that it has in Git. A release that runs keeps its name.',
+    '`argocd`, which Ichor then also sets as `fullnameOverride`',
+    'argo-cd',
+    'addon',
+  ],
   'gitops.argocd.values': [
     'Helm values: a map, a values file, or a list of both. They override those that Ichor sets.',
     'none',

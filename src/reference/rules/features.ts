@@ -103,7 +103,7 @@ export const FEATURE_RULES = {
   'gitops-tools': ['error', '`gitops` sets both Argo CD and Flux.', 'Keep one.'],
   'gitops-values': [
     'error',
-    'Argo CD has `manifests`, and also `values`, `chart` or `repository`, which apply only to the chart.',
+    'Argo CD has `manifests`, and also `values`, `release`, `chart` or `repository`, which apply only to the chart.',
     'Keep one.',
   ],
   'kata-nested': [

@@ -264,8 +264,8 @@ export const MACHINE_RULES = {
   ],
   'other-gitops': [
     'error',
-    'The cluster runs a different GitOps tool from the one in the cluster file.',
-    'Set `gitops` to the running tool, or uninstall that tool first.',
+    'The cluster runs a different GitOps tool from the one in the cluster file, or an adoption would install a second Argo CD.',
+    'Set `gitops` to the running tool and release, or uninstall that tool first.',
   ],
   'ranges-differ': [
     'error',

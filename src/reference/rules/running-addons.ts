@@ -20,8 +20,8 @@ export const RUNNING_ADDON_RULES = {
   ],
   'addon-not-in-effect': [
     'warning or notice',
-    'A setting of an add-on has no effect: the add-on has another owner, or its pods are replaced only by hand.',
-    'Change it through its owner, pass `--confirm adopt:addon/NAME`, or delete the pods.',
+    'A setting of an add-on has no effect: the add-on has another owner, its release runs under another name, or its pods are replaced only by hand.',
+    'Change it through its owner, pass `--confirm adopt:addon/NAME`, use the running name, or delete the pods.',
     'in-plan',
   ],
   'addon-other-owner': [

@@ -92,7 +92,15 @@ function cniMistake(item: BootstrapChart, cluster: ConfiguredCluster): Mistake |
 }
 
 /** The keys of `gitops` that describe how Ichor installs the tool by itself. */
-export const INSTALL_KEYS: readonly string[] = ['version', 'manifests', 'chart', 'repository', 'values', 'pullSecrets'];
+export const INSTALL_KEYS: readonly string[] = [
+  'version',
+  'manifests',
+  'chart',
+  'repository',
+  'release',
+  'values',
+  'pullSecrets',
+];
 
 function toolMistake({ name, provides = 'flux' }: BootstrapChart, { gitops = {} }: Cluster): Mistake | undefined {
   const other = Object.keys(gitops).find((tool) => tool !== provides);

@@ -47,7 +47,8 @@ function checkFluxCniTakeover(cluster: Cluster): readonly Finding[] {
 function checkArgoCdValues(cluster: Cluster): readonly Finding[] {
   const { argocd } = gitOpsOf(cluster);
   if (argocd?.manifests === undefined) return [];
-  const key = argocd.values === undefined ? Object.keys(argocd.mirror ?? {})[0] : 'values';
+  const key =
+    (['values', 'release'] as const).find((one) => argocd[one] !== undefined) ?? Object.keys(argocd.mirror ?? {})[0];
   if (key === undefined) return [];
   const message = `\`${key}\` ${key === 'values' ? 'are' : 'is'} for the Argo CD chart, but \`manifests\` are installed instead`;
   const hint = 'Remove either `manifests` or the chart settings. To customise manifests, edit them directly.';

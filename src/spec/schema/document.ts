@@ -116,11 +116,14 @@ const repository = {
   checkout: z.string().optional(),
 };
 
+export const helmReleaseName = dnsLabel.max(53, 'Helm allows at most 53 characters in the name of a release');
+
 const argocd = z.strictObject({
   version: addonVersion,
   ...repository,
   revision: z.string().optional(),
   recurse: z.boolean().optional(),
+  release: helmReleaseName.optional(),
   ...mirror,
   manifests: manifests.optional(),
   values,

@@ -9,6 +9,8 @@ import { repositoryKeys } from './git-login.ts';
 import { publicValues, withoutValues } from './public-values.ts';
 import { imageVersion, readData, secretData, type AddonReading } from './reading.ts';
 import { mirrorKeys, noteRenamedRelease, readRunningChart } from './running-chart.ts';
+import { releaseNameOf } from '../../../kubernetes/addons/observe.ts';
+import { helmReleaseName } from '../../../spec/schema/document.ts';
 
 const SECRET_TYPE = 'argocd.argoproj.io/secret-type';
 const IMPORTABLE_FIELDS = new Set(['repoURL', 'path', 'targetRevision', 'directory.recurse']);
@@ -57,7 +59,10 @@ export async function readArgoCd(reading: AddonReading, controller: LiveObject):
 async function readSource(reading: AddonReading, controller: LiveObject): Promise<Fields> {
   const chart = await readRunningChart(reading, controller, 'argo-cd');
   const version = chart?.version ?? /^argo-cd-(\d[^_]*)/.exec(controller.metadata.labels?.['helm.sh/chart'] ?? '')?.[1];
-  noteRenamedRelease(reading, controller, chart?.release ?? 'argocd', 'argocd/argocd');
+  const name = chart?.release ?? releaseNameOf(controller) ?? 'argocd';
+  const isOfChart = chart !== undefined || version !== undefined;
+  const release = isOfChart && name !== 'argocd' ? helmReleaseName.safeParse(name).data : undefined;
+  noteRenamedRelease(reading, controller, name, `argocd/${release ?? 'argocd'}`);
   if (chart === undefined)
     reading.note(
       'lost',
@@ -74,6 +79,7 @@ async function readSource(reading: AddonReading, controller: LiveObject): Promis
     reading.note('lost', 'the version of Argo CD', 'the cluster does not record it; set `version`');
   return {
     version,
+    release,
     ...mirrorKeys(chart?.location, 'https://argoproj.github.io/argo-helm'),
     values: chart && publicValues(reading, chart.values, chart.secrets),
   };
