@@ -49,7 +49,10 @@ export async function readLiveAddon(server: ObjectServer, query: AddonQuery, sig
   const { name, recipe, workloads } = query;
   const kinds = new KindResolver(server);
   const inventory = await readInventory(server, name, { signal });
-  const main = recipe && workloads.find((workload) => isMainWorkload(recipe, workload));
+  const candidates = workloads.filter((workload) => recipe !== undefined && isMainWorkload(recipe, workload));
+  // Another namespace may have an Argo CD of its own.
+  const main =
+    recipe && (candidates.find(({ metadata }) => metadata.namespace === recipe.source.namespace) ?? candidates[0]);
   const history = await findHistory(server, candidateReleases(inventory, recipe, main), signal);
   const release = runningRevision(history);
   const released = release ? await findReleaseObjects(kinds, releaseOutline(release), release.namespace, signal) : [];

@@ -16,6 +16,7 @@ import type { MissingObject } from '../kubernetes/bootstrap-manifests.ts';
 import type { ObjectReadings, ProbeResult, UnavailableApi } from './object-evidence.ts';
 import type { VersionOwner } from '../kubernetes/version-owners.ts';
 import type { PendingEdits } from './pending-edits.ts';
+import type { SecondArgoCd } from '../kubernetes/addons/second-argocd.ts';
 
 export interface Evidence {
   readonly v: 1;
@@ -60,6 +61,7 @@ export interface Evidence {
   readonly networkAgents?:
     | readonly { readonly product: string; readonly object: string; readonly isIchors: boolean }[]
     | undefined;
+  readonly secondArgoCds?: readonly SecondArgoCd[];
   /** The items of the bootstrap chain that name nothing in Git. Only `ichor doctor` looks for them. */
   readonly missingChainItems?: readonly MissingChainItem[];
   /** What the plans of the advised runs show, by `cureKey`. Advice without an entry promises nothing. */

@@ -5,6 +5,8 @@ import { addonState } from '../../src/lifecycle/add-ons/addon-state.ts';
 import { chainWorld, type ChainOptions } from '../support/chain-repository.ts';
 import type { OperatorWorld } from '../support/example-world.ts';
 import { install, object, ofArgoCd, updateAs, workload } from '../support/foreign-addons.ts';
+import { readManifests } from '../../src/kubernetes/addons/manifests.ts';
+import { argoCdStandIn } from '../../src/sim/cluster/stand-ins.ts';
 
 const ROOT = { apiVersion: 'argoproj.io/v1alpha1', plural: 'applications', namespace: 'argocd', name: 'cluster' };
 const DEPLOYMENTS = { apiVersion: 'apps/v1', plural: 'deployments', namespace: 'argocd' };
@@ -92,4 +94,48 @@ test.each([
     expect(await (await open(`${key} values: { a: ${index} }`, { inside })).apply()).toMatchObject({ exit: 0 });
     expect(await workloadNames(inside)).toEqual([`${prefix}-application-controller`, `${prefix}-server`]);
   }
+}, 300_000);
+
+/** Runs `kubectl -n argocd delete …`. */
+function runDelete(world: OperatorWorld, argv: readonly string[]): Promise<void> {
+  const words = argv.slice(4);
+  const [kinds = '', flag, labelSelector = ''] = words;
+  const selections =
+    flag === '-l'
+      ? kinds.split(',').map((kind) => ({
+          ...(kind === 'ingress'
+            ? { apiVersion: 'networking.k8s.io/v1', plural: 'ingresses' }
+            : { apiVersion: 'v1', plural: `${kind}s` }),
+          namespace: 'argocd',
+        }))
+      : [DEPLOYMENTS];
+  return world.withKubernetes(async ({ objects }) => {
+    for (const place of selections)
+      for (const { metadata } of await objects.list({ ...place, ...(flag === '-l' && { labelSelector }) }))
+        if (flag === '-l' || words.includes(`deployment/${metadata.name}`))
+          await objects.remove({ ...place, name: metadata.name }, metadata.uid);
+  });
+}
+
+test('a second Argo CD from Git is reported, and the cure leaves one with an empty plan', async () => {
+  const inside = await open();
+  await inside.apply();
+  const chart = readManifests(argoCdStandIn('argo-cd', 'argocd', {}), 'the chart').filter(({ metadata }) => metadata.namespace);
+  for (const one of chart) {
+    const address = { ...DEPLOYMENTS, apiVersion: one.apiVersion, plural: `${one.kind.toLowerCase()}s`, name: one.metadata.name };
+    const tracked = { ...one, metadata: { ...ofArgoCd('cluster'), ...one.metadata } };
+    await inside.withKubernetes(({ objects }) => objects.apply(address, tracked, { manager: 'argocd-controller', force: true }));
+  }
+  await inside.clock.advance(120_000);
+
+  const cause = (await inside.status()).causes.find(({ rule }) => rule === 'second-argocd');
+  for (const words of ['second Argo CD', '/argocd-application-controller', '/argo-cd-argocd-application-controller'])
+    expect(cause?.summary).toContain(words);
+  for (const { argv } of cause?.commands ?? []) await runDelete(inside, argv);
+
+  expect(await workloadNames(inside)).toEqual(['argo-cd-argocd-application-controller', 'argo-cd-argocd-server']);
+  expect((await inside.status()).causes).toEqual([]);
+  for (const key of ['', 'release: argo-cd']) expect((await (await open(key, { inside })).plan()).plan.steps).toEqual([]);
+  const { plan } = await (await open('release: other', { inside, confirmed: ['adopt:addon/gitops'] })).plan();
+  expect(plan.findings).toContainEqual(expect.objectContaining({ rule: 'other-gitops', severity: 'error' }));
 }, 300_000);

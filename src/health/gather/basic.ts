@@ -173,8 +173,12 @@ function describeUnreportedFacts({ reached, facts }: NodeObservation): readonly 
   );
 }
 
-function runningSoftware({ platform, versionOwners }: Observation): Pick<Evidence, 'networkAgents' | 'versionOwners'> {
-  return { networkAgents: platform && valueOf(platform)?.networkAgents, ...optional('versionOwners', versionOwners) };
+function runningSoftware({
+  platform,
+  versionOwners,
+}: Observation): Pick<Evidence, 'networkAgents' | 'secondArgoCds' | 'versionOwners'> {
+  const { networkAgents, secondArgoCds } = (platform && valueOf(platform)) ?? {};
+  return { networkAgents, ...optional('secondArgoCds', secondArgoCds), ...optional('versionOwners', versionOwners) };
 }
 
 function changedAddonObjects({ platform }: Observation): Evidence['changedObjects'] {

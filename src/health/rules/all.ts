@@ -165,6 +165,7 @@ import { configStaged } from './config/config-staged.ts';
 import { settingNotInEffect } from './config/setting-not-in-effect.ts';
 import { configInTryMode } from './config/config-in-try-mode.ts';
 import { endpointDown } from './network/endpoint-down.ts';
+import { secondArgocd } from './kubernetes/second-argocd.ts';
 import { gitopsNotInSync } from './kubernetes/gitops-not-in-sync.ts';
 import { checkWaits } from './kubernetes/check-waits.ts';
 import { bootStuck } from './machines/boot-stuck.ts';
@@ -348,6 +349,7 @@ export const RULES: readonly Rule[] = [
   configStaged,
   settingNotInEffect,
   endpointDown,
+  secondArgocd,
   gitopsNotInSync,
   checkWaits,
   changePending,

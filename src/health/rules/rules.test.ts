@@ -417,6 +417,7 @@ const CASES: Readonly<Record<string, readonly Change[]>> = {
     'waiting',
     'skipped',
   ),
+  'second-argocd': [cluster({ secondArgoCds: [{ namespace: 'argocd', controllers: [] }] }), all()],
   'check-waits': both((state) => condition('storage', state, '1 claim has no volume'), 'waiting', 'succeeded'),
 };
 

@@ -34,6 +34,7 @@ import type { GrubFallback } from '../../kubernetes/grub-fallback.ts';
 import type { EarlierImage } from '../../kubernetes/upgraded-from.ts';
 import type { EffectiveFirewall } from '../../talos/effective/firewall.ts';
 import type { PciDevice } from '../../catalog/hardware/hardware.ts';
+import type { SecondArgoCd } from '../../kubernetes/addons/second-argocd.ts';
 
 export type Fact<T> =
   | { readonly kind: 'read'; readonly value: T; readonly source: string }
@@ -539,6 +540,8 @@ export interface PlatformObservation {
   readonly foreignAddons?: readonly ForeignAddon[];
   readonly networkAgents: readonly RunningProduct[];
   readonly gitOpsTools: readonly RunningProduct[];
+  /** Absent unless a namespace has more than one Argo CD. */
+  readonly secondArgoCds?: readonly SecondArgoCd[];
   /** Whether a DNS server is installed at the address that pods ask. Absent if that was not read. */
   readonly hasDns?: boolean;
   /** The add-ons of the bootstrap chain that Git owns by now, installed or not. */

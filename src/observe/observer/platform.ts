@@ -26,6 +26,7 @@ import { isFullObservation, type ObservationPass } from './passes.ts';
 import { readChainOwnership } from '../../addons/chain/ownership.ts';
 import type { Recipe } from '../../addons/recipe.ts';
 import { optional } from '../../base/record.ts';
+import { findSecondArgoCds } from '../../kubernetes/addons/second-argocd.ts';
 
 export interface PlatformDeps {
   readonly cluster: Cluster;
@@ -107,6 +108,7 @@ export async function readPlatform(
   );
   const foreignAddons = found.flatMap(({ foreign }) => foreign ?? []);
   const products = runningProducts(workloads, (workload) => ownerAmong(live, workload));
+  const secondArgoCds = findSecondArgoCds(workloads);
   // Without a chain no step depends on the sync, so a failed read leaves the add-ons readable.
   const readsSync = sync === undefined && isForPlan && products.gitOpsTools.length > 0;
   const { revisions = [] } = (readsSync ? await readFirstSync(server, signal).catch(() => undefined) : sync) ?? {};
@@ -115,6 +117,7 @@ export async function readPlatform(
     addons: found.flatMap(({ own }) => own ?? []),
     ...(foreignAddons.length > 0 && { foreignAddons }),
     ...(leftToGit.length > 0 && { leftToGit }),
+    ...(secondArgoCds.length > 0 && { secondArgoCds }),
     ...(revisions.length > 0 && { synced: revisions }),
     // Talos creates the Service of its CoreDNS together with the Deployment.
     hasDns: services === undefined ? workloads.some(isDnsServer) : servesClusterDns([...services, ...workloads], dns),

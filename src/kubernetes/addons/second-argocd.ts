@@ -1,0 +1,96 @@
+/** Finds two installations of Argo CD in one namespace. They share its Applications and ConfigMaps, and both act on them. */
+import { optional } from '../../base/record.ts';
+import { map, objects, text } from '../objects.ts';
+import type { LiveObject } from '../port.ts';
+import { objectText, referenceOf } from './manifests.ts';
+import { productOf, releaseNameOf } from './observe.ts';
+import { ownerOf, ownerText } from './owner.ts';
+import { stateOf } from './state.ts';
+
+export interface SecondArgoCd {
+  readonly namespace: string;
+  /** The application controllers, each with its owner. */
+  readonly controllers: readonly { readonly object: string; readonly owner: string }[];
+  /** The installation to remove. Present only if Git manages just the other one, whose workloads are ready. */
+  readonly leftover?: {
+    /** As kubectl takes them: `deployment/argocd-server`. */
+    readonly workloads: readonly string[];
+    /** Its Helm release, unless the other installation has the same name. */
+    readonly release?: string;
+    /** Selects its Services and Ingresses, and none of the other installation. */
+    readonly selector?: string;
+    /** The name of the release that stays. */
+    readonly releaseInGit?: string;
+  };
+}
+
+const INSTANCE = 'app.kubernetes.io/instance';
+const PART_OF = 'app.kubernetes.io/part-of';
+
+export function findSecondArgoCds(workloads: readonly LiveObject[]): readonly SecondArgoCd[] {
+  const running = workloads.filter(
+    (one) => productOf(one) === 'argocd' && map(one, 'spec')['replicas'] !== 0 && !one.metadata['deletionTimestamp'],
+  );
+  const rivals = running.filter((one) => running.some((other) => areRivals(one, other)));
+  return [...new Set(rivals.map(({ metadata }) => metadata.namespace ?? 'default'))].map((namespace) => {
+    const isHere = ({ metadata }: LiveObject): boolean => metadata.namespace === namespace;
+    const controllers = rivals.filter(isHere);
+    return {
+      namespace,
+      controllers: controllers.map((one) => ({ object: objectText(referenceOf(one)), owner: ownerName(one) })),
+      ...optional('leftover', leftoverOf(controllers, workloads.filter(isHere))),
+    };
+  });
+}
+
+/** Shards are replicas of one workload, differ only in a suffix, or are each given a number. */
+function areRivals(one: LiveObject, other: LiveObject): boolean {
+  const isSameNamespace = one.metadata.namespace === other.metadata.namespace;
+  return isSameNamespace && prefixOf(one) !== prefixOf(other) && shardOf(one) === shardOf(other);
+}
+
+function prefixOf({ metadata }: LiveObject): string {
+  return metadata.name.replace(/application-controller.*$/, '');
+}
+
+function shardOf(controller: LiveObject): string {
+  const containers = objects(map(map(map(controller, 'spec'), 'template'), 'spec')['containers']);
+  const variable = containers.flatMap(({ env }) => objects(env)).find(({ name }) => name === 'ARGOCD_CONTROLLER_SHARD');
+  return text(variable ?? {}, 'value') ?? '0';
+}
+
+function leftoverOf(controllers: readonly LiveObject[], neighbours: readonly LiveObject[]): SecondArgoCd['leftover'] {
+  const [kept, old] = [controllers.find(isInGit), controllers.find((one) => !isInGit(one))];
+  if (controllers.length !== 2 || kept === undefined || old === undefined) return undefined;
+  if (workloadsOf(kept, neighbours).some((one) => stateOf(one).kind !== 'current')) return undefined;
+  const [name, releaseInGit] = [releaseNameOf(old), releaseNameOf(kept)];
+  const release = name === releaseInGit ? undefined : name;
+  // With tracking by label, the objects from Git have their Application's name as the instance.
+  const isSelectable = release !== undefined && release !== kept.metadata.labels?.[INSTANCE];
+  return {
+    workloads: workloadsOf(old, neighbours)
+      .filter((one) => !isInGit(one))
+      .map(({ kind, metadata }) => `${kind.toLowerCase()}/${metadata.name}`),
+    ...optional('release', release),
+    ...(isSelectable && { selector: `${PART_OF}=argocd,${INSTANCE}=${release}` }),
+    ...optional('releaseInGit', releaseInGit),
+  };
+}
+
+/** The workloads of the controller's installation. Those of the subchart redis-ha lack Argo CD's labels. */
+function workloadsOf(controller: LiveObject, neighbours: readonly LiveObject[]): readonly LiveObject[] {
+  const release = releaseNameOf(controller);
+  return neighbours.filter((one) => {
+    const { name, labels = {} } = one.metadata;
+    const isPart = labels[PART_OF] === 'argocd' && releaseNameOf(one) === release;
+    return ownerName(one) === ownerName(controller) && (isPart || name.startsWith(`${release}-redis-ha-`));
+  });
+}
+
+function isInGit(workload: LiveObject): boolean {
+  return ['argocd', 'flux'].includes(ownerOf(workload, { isMarkEnough: true }).kind);
+}
+
+function ownerName(workload: LiveObject): string {
+  return ownerText(ownerOf(workload));
+}
