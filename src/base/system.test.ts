@@ -35,3 +35,13 @@ test('a timeout that is joined with another signal survives garbage collection',
 
   expect(signal.reason.name).toBe('TimeoutError');
 });
+
+test('many calls can share a timeout without a warning of a leak', () => {
+  const warn = vi.spyOn(process, 'emitWarning');
+  onTestFinished(() => warn.mockRestore());
+  const signal = timeoutSignal(60_000, new AbortController().signal);
+
+  for (let call = 0; call < 50; call += 1) signal.addEventListener('abort', () => call);
+
+  expect(warn).not.toHaveBeenCalled();
+});

@@ -120,7 +120,9 @@ export function timeoutSignal(ms: number, parent?: AbortSignal): AbortSignal {
     () => controller.abort(new DOMException('The operation was aborted due to timeout', 'TimeoutError')),
     Math.min(ms, 2 ** 31 - 1),
   ).unref();
-  return parent === undefined ? controller.signal : AbortSignal.any([parent, controller.signal]);
+  const signal = parent === undefined ? controller.signal : AbortSignal.any([parent, controller.signal]);
+  setMaxListeners(0, signal);
+  return signal;
 }
 
 const NO_ANSWER = 'no answer within';
