@@ -3,10 +3,14 @@ import { readPodProblems } from './static-pods.ts';
 
 const POD = 'kube-system/kube-apiserver-cp-1';
 
-function sourceWith(container: object, line = 'Error: unknown flag: --x'): Parameters<typeof readPodProblems>[0] {
+function sourceWith(
+  container: object,
+  line = 'Error: unknown flag: --x',
+  stage = 'running',
+): Parameters<typeof readPodProblems>[0] {
   const session = {
     listResources: async () => [
-      { metadata: { id: POD }, spec: { containerStatuses: [{ image: 'api:1', ...container }] } },
+      { metadata: { id: POD }, spec: { stage, containerStatuses: [{ image: 'api:1', ...container }] } },
     ],
     containers: async () => [{ id: `${POD}:a`, name: 'kube-apiserver', pod: POD, isRunning: false }],
     logs: () => `${line}\n`.split('\n').map((text) => `2026-01-01T00:00:00Z stderr F ${text}`),
@@ -43,4 +47,10 @@ test.each([
 
   expect(await after(2)).toEqual([]);
   expect(await after(8)).toHaveLength(1);
+});
+
+test.each(['rebooting', 'shutting down'])('a pod that ends while its node is %s has not crashed', async (stage) => {
+  const container = { restartCount: 2, state: { terminated: { exitCode: 1 } } };
+
+  expect(await readPodProblems(sourceWith(container, 'stopped', stage))).toEqual([]);
 });

@@ -4,6 +4,7 @@ import { count, defineKind, readAll, text } from '../../talos-api/resources/kind
 import { condenseMessage, readLog, type NodeProblem, type ProblemSource } from './problem.ts';
 import { parseRefusal } from './refused-setting.ts';
 import { PULL_HINT } from './services.ts';
+import { machineStatusKind } from '../../talos-api/resources/machine-status.ts';
 
 const container = z.object({
   image: text,
@@ -52,6 +53,7 @@ async function podProblem(source: ProblemSource, pod: Pod): Promise<NodeProblem 
   // After each crash the kubelet reports the container as terminated for a few seconds before CrashLoopBackOff.
   const hasEndedAgain = (terminated?.exitCode ?? 0) !== 0 && (pod.restartCount ?? 0) > 0;
   if (waiting?.reason !== 'CrashLoopBackOff' && !hasEndedAgain) return undefined;
+  if (await isGoingDown(source)) return undefined;
   const log = await lastLines(source, pod.id);
   const refused = parseRefusal(log.at(-1) ?? '');
   const handover = refused === undefined ? log.findLast((text) => HANDOVER.test(text)) : undefined;
@@ -64,6 +66,12 @@ async function podProblem(source: ProblemSource, pod: Pod): Promise<NodeProblem 
     hint: `\`ichor logs NODE ${service}\` shows its log.`,
     ...(refused && { refused: { ...refused, image: pod.image } }),
   };
+}
+
+/** A node that goes down stops its pods, and their restart counts may date from the bootstrap. */
+async function isGoingDown({ session, options }: ProblemSource): Promise<boolean> {
+  const statuses = await readAll(session, machineStatusKind, options).catch(() => []);
+  return statuses.some(({ stage }) => ['rebooting', 'shutting down', 'resetting', 'upgrading'].includes(stage));
 }
 
 /** Reads 300 lines, since a controller manager that loses its lease then logs a line for every controller that stops. */
