@@ -7,6 +7,7 @@ import type { OperatorWorld } from '../support/example-world.ts';
 import { install, object, ofArgoCd, updateAs, workload } from '../support/foreign-addons.ts';
 import { readManifests } from '../../src/kubernetes/addons/manifests.ts';
 import { argoCdStandIn } from '../../src/sim/cluster/stand-ins.ts';
+import { outcomeOf } from '../../src/lifecycle/core/step/step-kind.ts';
 
 const ROOT = { apiVersion: 'argoproj.io/v1alpha1', plural: 'applications', namespace: 'argocd', name: 'cluster' };
 const DEPLOYMENTS = { apiVersion: 'apps/v1', plural: 'deployments', namespace: 'argocd' };
@@ -65,7 +66,10 @@ describe('a failure is named in the diagnosis and in the line of a wait', { time
   });
 
   test('the workload of a degraded Application', async () => {
-    await install(world, ['db', 'shop'].map((name) => workload(`Deployment web/${name}`, '1', ofArgoCd('cluster'))));
+    await install(
+      world,
+      ['db', 'shop'].map((name) => workload(`Deployment web/${name}`, '1', ofArgoCd('cluster'))),
+    );
     const template = { metadata: { annotations: { 'simulated/exits-with': 'no such file' } } };
     updateAs(world, 'test', { ...DEPLOYMENTS, namespace: 'web', name: 'shop' }, { spec: { template } });
     await world.clock.advance(600_000);
@@ -82,19 +86,23 @@ async function workloadNames(world: OperatorWorld): Promise<readonly string[]> {
 test.each([
   ['', 'argocd'],
   ['release: argo-cd', 'argo-cd-argocd'],
-])('a release that was installed with %j keeps its names', async (first, prefix) => {
-  const inside = await open(first);
-  await inside.apply();
+])(
+  'a release that was installed with %j keeps its names',
+  async (first, prefix) => {
+    const inside = await open(first);
+    await inside.apply();
 
-  for (const [index, key] of ['release: other,', ''].entries()) {
-    const { plan } = await (await open(`${key} ${index === 0 ? '' : 'values: { a: 0 }'}`, { inside })).plan();
-    expect(plan.steps).toEqual([]);
-    expect(plan.findings.some(({ message }) => message.includes('keeps that name'))).toBe(key !== '');
+    for (const [index, key] of ['release: other,', ''].entries()) {
+      const { plan } = await (await open(`${key} ${index === 0 ? '' : 'values: { a: 0 }'}`, { inside })).plan();
+      expect(plan.steps).toEqual([]);
+      expect(plan.findings.some(({ message }) => message.includes('keeps that name'))).toBe(key !== '');
 
-    expect(await (await open(`${key} values: { a: ${index} }`, { inside })).apply()).toMatchObject({ exit: 0 });
-    expect(await workloadNames(inside)).toEqual([`${prefix}-application-controller`, `${prefix}-server`]);
-  }
-}, 300_000);
+      expect(await (await open(`${key} values: { a: ${index} }`, { inside })).apply()).toMatchObject({ exit: 0 });
+      expect(await workloadNames(inside)).toEqual([`${prefix}-application-controller`, `${prefix}-server`]);
+    }
+  },
+  300_000,
+);
 
 /** Runs `kubectl -n argocd delete …`. */
 function runDelete(world: OperatorWorld, argv: readonly string[]): Promise<void> {
@@ -120,11 +128,20 @@ function runDelete(world: OperatorWorld, argv: readonly string[]): Promise<void>
 test('a second Argo CD from Git is reported, and the cure leaves one with an empty plan', async () => {
   const inside = await open();
   await inside.apply();
-  const chart = readManifests(argoCdStandIn('argo-cd', 'argocd', {}), 'the chart').filter(({ metadata }) => metadata.namespace);
+  const chart = readManifests(argoCdStandIn('argo-cd', 'argocd', {}), 'the chart').filter(
+    ({ metadata }) => metadata.namespace,
+  );
   for (const one of chart) {
-    const address = { ...DEPLOYMENTS, apiVersion: one.apiVersion, plural: `${one.kind.toLowerCase()}s`, name: one.metadata.name };
+    const address = {
+      ...DEPLOYMENTS,
+      apiVersion: one.apiVersion,
+      plural: `${one.kind.toLowerCase()}s`,
+      name: one.metadata.name,
+    };
     const tracked = { ...one, metadata: { ...ofArgoCd('cluster'), ...one.metadata } };
-    await inside.withKubernetes(({ objects }) => objects.apply(address, tracked, { manager: 'argocd-controller', force: true }));
+    await inside.withKubernetes(({ objects }) =>
+      objects.apply(address, tracked, { manager: 'argocd-controller', force: true }),
+    );
   }
   await inside.clock.advance(120_000);
 
@@ -135,7 +152,25 @@ test('a second Argo CD from Git is reported, and the cure leaves one with an emp
 
   expect(await workloadNames(inside)).toEqual(['argo-cd-argocd-application-controller', 'argo-cd-argocd-server']);
   expect((await inside.status()).causes).toEqual([]);
-  for (const key of ['', 'release: argo-cd']) expect((await (await open(key, { inside })).plan()).plan.steps).toEqual([]);
+  for (const key of ['', 'release: argo-cd'])
+    expect((await (await open(key, { inside })).plan()).plan.steps).toEqual([]);
   const { plan } = await (await open('release: other', { inside, confirmed: ['adopt:addon/gitops'] })).plan();
   expect(plan.findings).toContainEqual(expect.objectContaining({ rule: 'other-gitops', severity: 'error' }));
+}, 300_000);
+
+test('the run that finishes an interrupted install says how to open the UI', async () => {
+  const stop = new AbortController();
+  const inside: OperatorWorld = await open('', {
+    onEvent(event) {
+      if (event.step !== 'install-addon/gitops' || event.kind !== 'step-progress' || event.message !== 'accepted')
+        return;
+      updateAs(inside, 'test', ROOT, { metadata: { annotations: { 'simulated/revoked': 'true' } } });
+      stop.abort();
+    },
+  });
+  await inside.apply(stop.signal);
+
+  const { plan } = await (await open('path: corrected', { inside })).plan();
+
+  expect(plan.steps.map((step) => outcomeOf(step).next)).toContainEqual(expect.stringContaining('port-forward'));
 }, 300_000);

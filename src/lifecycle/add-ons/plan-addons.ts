@@ -71,9 +71,11 @@ function planAddon(draft: Draft, recipe: Recipe): readonly Finding[] {
     return [findingAt(cluster, { severity: 'error', rule, ...other }, path)];
   }
   const update = planUpdate(draft, recipe, wanted, state);
-  const findings = [...unresolvedAddonFindings(wanted, state), ...releaseNameFindings(recipe, wanted, observation), ...update.findings].map((one) =>
-    findingAt(cluster, one, path),
-  );
+  const findings = [
+    ...unresolvedAddonFindings(wanted, state),
+    ...releaseNameFindings(recipe, wanted, observation),
+    ...update.findings,
+  ].map((one) => findingAt(cluster, one, path));
   if (findings.some(({ severity }) => severity === 'error')) return findings;
   const step = installStep(draft, recipe, { ...wanted, ...update.args }, state);
   const delayFinding = step && addonDelayFinding(draft, recipe, state);
@@ -177,6 +179,7 @@ function installStep(
       version,
       origin,
       ...(isUnseen && { isUnseen }),
+      ...(isUnfinishedGitOps(state, observation) && { isUnfinished: true }),
       ...optional('needsNoNetwork', recipe.needsNoNetwork),
       ...(runsNoPods(recipe) && { runsNoPods: true }),
       ...(recipe.onlySyncs && { connects: recipe.product === 'flux' ? 'Flux' : 'Argo CD' }),
@@ -204,6 +207,11 @@ function installStep(
     estimateMs: runsNoPods(recipe) ? ESTIMATES_MS.applyObjects : ESTIMATES_MS.installAddon,
   });
   return joining.length === 0 && installAddon.judge(step, observation).kind === 'done' ? undefined : step;
+}
+
+function isUnfinishedGitOps({ installed }: AddonState, { platform }: Observation): boolean {
+  if (installed?.name !== 'gitops' || (platform && valueOf(platform))?.synced !== undefined) return false;
+  return installed.digest === undefined || installed.unready.length > 0;
 }
 
 /** A CNI that has another owner, and has given every node a network, leaves a plan nothing to wait for or to test. */

@@ -65,6 +65,8 @@ export type InstallStep = ClusterStep<
     isUnseen?: true;
     /** The add-on is installed but differs from the file. */
     isUpdate?: true;
+    /** An earlier run began to install the GitOps tool, and ended before it could print `next`. */
+    isUnfinished?: true;
     /** The settings that an update changes, if known. */
     changes?: readonly string[];
     /** The old and new versions, if an update changes the version. */
@@ -108,7 +110,7 @@ export const installAddon = defineStep<InstallStep>({
     disruptsPods: args.disruptsPods === true,
   }),
   outcome: ({ args }) => {
-    if (args.isApplied === true) return NO_OUTCOME;
+    if (args.isApplied === true) return args.isUnfinished ? { ...NO_OUTCOME, next: nextText(args) } : NO_OUTCOME;
     const { title, version, origin } = args;
     const charts = origin === undefined ? [] : [{ title: [title, version ?? []].flat().join(' '), origin }];
     if (args.isUnseen === true) return { does: [`apply ${title} only if it is missing or differs`], charts };
@@ -119,7 +121,7 @@ export const installAddon = defineStep<InstallStep>({
       does: args.product === 'cilium' && args.to !== undefined ? ['pull the new images', text] : [text],
       charts,
       settings: args.changes?.map((change) => `${args.title}: ${change}`),
-      next: (args.isUpdate !== true && args.next) || undefined,
+      next: nextText(args),
     };
   },
   describe: ({ args }) =>
@@ -190,12 +192,17 @@ function judge(step: InstallStep, observation: Observation, beforeCall?: Observa
   return done(`${installed?.title ?? title} is ready on ${length === 1 ? 'the node' : `all ${length} nodes`}${owner}`);
 }
 
-function runsText({ addon, title, isUpdate, next }: InstallStep['args'], { installed }: AddonState): string {
+function nextText({ isUpdate, isUnfinished, next }: InstallStep['args']): string | undefined {
+  return ((isUpdate !== true || isUnfinished) && next) || undefined;
+}
+
+function runsText(args: InstallStep['args'], { installed }: AddonState): string {
+  const { addon, title, isUpdate } = args;
   const runs = `${installed?.title ?? title} runs`;
   if (addon !== 'gitops') return runs;
   const state = installed?.isSyncSimulated ? 'only simulated' : 'healthy';
   const sync = installed?.unsynced === undefined ? `, and its ${isUpdate ? '' : 'first '}sync is ${state}` : '';
-  return [runs + sync, isUpdate ? '' : next].filter(Boolean).join('. ');
+  return [runs + sync, nextText(args)].filter(Boolean).join('. ');
 }
 
 /** CNIs whose agents Ichor recognises by name, even if an operator creates them. */
