@@ -11,6 +11,12 @@ export interface IpxeMachine {
   readonly wait?: (ms: number) => Promise<void>;
   /** Runs DHCP for `ifconf` and returns the resulting settings, or undefined if no server answers. */
   readonly configure?: () => Promise<Readonly<Record<string, string>> | undefined>;
+  /** If absent, a plain `sanboot` succeeds, and one that searches the disks fails. */
+  readonly disk?: {
+    readonly holds: 'talos' | 'windows' | 'nothing';
+    /** Whether this build can boot a local disk on UEFI. That of 2019 cannot. */
+    readonly isReadOnUefi: boolean;
+  };
 }
 
 export type IpxeOutcome =
@@ -166,12 +172,20 @@ async function runCommand(run: Run, [name = '', ...words]: readonly string[], de
       return words.includes('--replace') ? { kind: 'replace', text } : runScript(run, text, depth + 1);
     }
     case 'sanboot':
-      return { kind: 'local', printed: run.printed };
+      return bootsDisk(run, words) ? { kind: 'local', printed: run.printed } : { kind: 'failed' };
     case 'exit':
       return { kind: 'exit', status: Number(words[0] ?? 0) };
     default:
       return { kind: runSettingsCommand(run, name, words) ? 'ok' : 'failed' };
   }
+}
+
+/** `sanboot` returns to the script if it finds nothing to boot (iPXE's int13.c and efi_block.c). */
+function bootsDisk({ machine: { disk }, settings }: Run, words: readonly string[]): boolean {
+  const isSearch = words.includes('--label') || words.includes('--extra');
+  if (disk === undefined) return !isSearch;
+  if (disk.holds === 'nothing') return false;
+  return settings['platform'] === 'pcbios' || (disk.isReadOnUefi && (!isSearch || disk.holds === 'talos'));
 }
 
 function runSettingsCommand({ settings }: Run, name: string, [first = '', second]: readonly string[]): boolean {

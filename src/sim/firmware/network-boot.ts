@@ -79,7 +79,7 @@ async function runLoadedIpxe(
   const own = sourceAddress(deps, lease);
   const { mac, uuid, serial, manufacturer, product } = hardware;
   const outcome = await runIpxe(from.file, {
-    settings: { 'netX/mac': mac, 'net0/mac': mac, uuid, serial, manufacturer, product },
+    settings: { 'netX/mac': mac, 'net0/mac': mac, uuid, serial, manufacturer, product, platform: 'efi' },
     fetch: (url) => fetchFrom(own, url, signal),
     wait: (ms) => sleep(deps.clock, ms, signal),
     async configure() {
