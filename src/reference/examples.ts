@@ -205,6 +205,7 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   'serve netboot': [
     ['ichor serve netboot', 'Boot the machines into maintenance mode'],
     ['ichor serve netboot --arm w-1,w-2', 'Also let two nodes fetch their configs and install'],
+    ['ichor serve netboot --standalone', 'Serve from another computer, without the age key'],
   ],
   'serve config': [['ichor serve config --listen 10.0.4.2:8443 --arm w-1', 'Serve w-1 its config once']],
   'doctor cluster': [

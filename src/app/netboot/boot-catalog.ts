@@ -50,6 +50,7 @@ export async function loadBootCatalog(cluster: Cluster, { fetchImage, matchbox }
       ...(uuid !== undefined && { uuid }),
       ...(serial !== undefined && { serial }),
       ...(node.boot.persistent === true && { isPersistent: true }),
+      ...(node.power?.netboot === true && { isNetworkFirst: true }),
     });
   }
   return { directory: createBootDirectory(nodes, cluster.file), files, unidentifiedNodes };

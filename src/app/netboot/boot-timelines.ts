@@ -17,6 +17,7 @@ export interface BootTimelines {
 export interface TimelineOptions {
   readonly clock: Clock;
   readonly cluster: string;
+  readonly isKeyless: boolean;
   emit(event: NetbootEvent): void;
 }
 
@@ -24,9 +25,9 @@ const POLL_INTERVAL_MS = 5_000;
 
 export async function followTimelines(
   host: ServerHost,
-  { clock, cluster, emit }: TimelineOptions,
+  { clock, cluster, isKeyless, emit }: TimelineOptions,
 ): Promise<BootTimelines> {
-  const journal = await openTimelines(host.environment.store.journal, cluster);
+  const journal = await openTimelines(host.environment.store.journal, cluster, isKeyless);
   const startedAt = clock.now();
   let problem: string | undefined;
   /** Keyed by machine and step, so that each stall is reported once. */

@@ -9,6 +9,7 @@ import { openDiskStateStore, type DiskState, type DiskStateStore } from '../../n
 import { wantedIp, type Cluster } from '../../spec/model.ts';
 import { sleep, wallClock } from '../../base/system.ts';
 import type { TalosCredentials } from '../../talos-api/port.ts';
+import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
 import { watchBoots, type BootWatch } from './boot-watch.ts';
 import { watchDisks } from './disk-watch.ts';
 import type { ClusterSource, ServerHost } from './host.ts';
@@ -31,6 +32,8 @@ export interface InstallTracker {
 
 export interface InstallTrackerOptions {
   readonly source: ClusterSource;
+  /** Undefined if the cluster had no secrets when the server started. */
+  readonly bundle: SecretsBundle | undefined;
   cluster(): Cluster;
   onStage(node: string, address: string, stage: MachineStage): void;
   /** Prefetches the image that is, or soon will be, on the disk of a node that always netboots. */
@@ -43,7 +46,7 @@ const REFRESH_MS = 5_000;
 
 export async function startInstallTracker(host: ServerHost, options: InstallTrackerOptions): Promise<InstallTracker> {
   const followed = new JournaledInstallTracker(host, options);
-  // Open an existing bundle now, so that a failure stops the command before it serves anything.
+  // Read the journal now, so that a failure stops the command before it serves anything.
   if (options.source.hasBundle(options.cluster())) await followed.open();
   else void followed.openLater();
   return followed;
@@ -103,7 +106,7 @@ class JournaledInstallTracker implements InstallTracker {
   async open(): Promise<void> {
     const { source, cluster, onStage } = this.#options;
     const { environment, signal } = this.#host;
-    const bundle = await source.openBundle(cluster());
+    const bundle = this.#options.bundle ?? (await source.openBundle(cluster()));
     const { journal } = environment.store;
     const id = { name: cluster().name, id: bundle.cluster.id };
     const diskStates = await openDiskStateStore({

@@ -4,6 +4,7 @@ import { IchorError } from '../../base/errors.ts';
 import { wallClock, type Clock } from '../../base/system.ts';
 import { keepInUse } from '../../images/cache/in-use.ts';
 import { withConfigArguments, type BootTarget } from '../../netboot/boot-target.ts';
+import type { Standalone } from '../../netboot/boot/decider.ts';
 import type { BootNode } from '../../netboot/boot/directory.ts';
 import type { NetbootEvent } from '../../netboot/boot/event.ts';
 import { startBootServer } from '../../netboot/boot/server.ts';
@@ -27,6 +28,8 @@ import { createDiskTargets, type DiskTargets } from './disk-targets.ts';
 import type { ClusterSource, FetchImage, ServerHost } from './host.ts';
 import type { Interface } from './interface.ts';
 import { openMatchboxFolder, type MatchboxFolder } from './matchbox-folder.ts';
+import { KEYLESS_ORDERS, KEYLESS_TRACKER, openServerBundle } from './standalone.ts';
+import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
 import { plural } from '../../base/plural.ts';
 
 export interface NetbootRequest {
@@ -38,6 +41,7 @@ export interface NetbootRequest {
   readonly httpPort: number;
   readonly configPort: number;
   readonly arming: Arming;
+  readonly standalone: Standalone | undefined;
   readonly unknown: 'hold' | 'ignore';
   /** A DHCP range such as `10.0.4.50-10.0.4.99`. If set, this server also leases addresses. */
   readonly addresses: string | undefined;
@@ -56,6 +60,9 @@ export interface NetbootSummary {
   readonly nodes: readonly string[];
   /** Nodes that are not served, because the cluster file gives them no MAC, UUID or serial. */
   readonly left: readonly string[];
+  readonly standalone?: Standalone;
+  /** Nodes that a keyless server does not answer, because they try the network first. */
+  readonly unanswered?: readonly string[];
   /** The names of the iPXE binaries that were found. */
   readonly binaries: readonly string[];
   readonly unknown: 'hold' | 'ignore';
@@ -88,8 +95,11 @@ export async function startNetboot(host: ServerHost, request: NetbootRequest): P
   const closeLater = (resource: { close(): void }): void =>
     shutdownController.signal.addEventListener('abort', () => resource.close());
   try {
-    const running = await assemble({ host: { ...host, signal }, request, clock: wallClock, closeLater });
-    return { ...running, close: () => shutdownController.abort() };
+    // A missing key must stop the command before the downloads and the DHCP probe.
+    const bundle = await openServerBundle(request.source, request.cluster, request.standalone);
+    const running = await assemble({ host: { ...host, signal }, request, bundle, clock: wallClock, closeLater });
+    const orders = request.standalone === 'keyless' ? KEYLESS_ORDERS : running.orders;
+    return { ...running, orders, close: () => shutdownController.abort() };
   } catch (reason) {
     shutdownController.abort();
     throw reason;
@@ -99,6 +109,7 @@ export async function startNetboot(host: ServerHost, request: NetbootRequest): P
 interface StartupContext {
   readonly host: ServerHost;
   readonly request: NetbootRequest;
+  readonly bundle: SecretsBundle | undefined;
   /** Always the wall clock, even in a simulation, since firmware waits in real time. */
   readonly clock: Clock;
   closeLater(resource: { close(): void }): void;
@@ -152,7 +163,7 @@ async function assemble(setting: StartupContext): Promise<Omit<RunningNetboot, '
     summary: {
       interface: own.name,
       address: own.address,
-      nodes: served.catalog.directory.nodes.map(({ name }) => name),
+      ...servedNodes(served.catalog.directory.nodes, request.standalone),
       left: served.catalog.unidentifiedNodes,
       binaries: binaries.map(({ name }) => name),
       unknown,
@@ -173,6 +184,15 @@ async function assemble(setting: StartupContext): Promise<Omit<RunningNetboot, '
   };
 }
 
+function servedNodes(
+  all: readonly BootNode[],
+  standalone: Standalone | undefined,
+): Pick<NetbootSummary, 'nodes' | 'standalone' | 'unanswered'> {
+  const unanswered = all.flatMap((node) => (standalone === 'keyless' && node.isNetworkFirst === true ? node.name : []));
+  const nodes = all.map(({ name }) => name).filter((name) => !unanswered.includes(name));
+  return { nodes, ...(standalone !== undefined && { standalone, unanswered }) };
+}
+
 /** Refuses if another DHCP server is active, since the two could lease the same address twice. */
 async function openOwnLeases(
   { host, request: { addresses: range, own }, clock }: StartupContext,
@@ -188,10 +208,12 @@ async function openOwnLeases(
 }
 
 /** Tracks the machines' boot progress and disk contents. */
-async function followMachines({ host, request, clock }: StartupContext, served: ServerState): Promise<MachineTrackers> {
+async function followMachines(setting: StartupContext, served: ServerState): Promise<MachineTrackers> {
+  const { host, request, bundle, clock } = setting;
+  const isKeyless = request.standalone === 'keyless';
   const { source, fetchImage, own, onEvent } = request;
   const cluster = (): Cluster => served.cluster;
-  const boots = await followTimelines(host, { clock, cluster: cluster().name, emit: onEvent });
+  const boots = await followTimelines(host, { clock, cluster: cluster().name, isKeyless, emit: onEvent });
   const emit = (event: NetbootEvent): void => {
     // Ignore the probes of `ichor doctor netboot` on this computer.
     if ('mac' in event && event.mac === own.mac) return;
@@ -200,8 +222,10 @@ async function followMachines({ host, request, clock }: StartupContext, served: 
   };
   const diskTargets = createDiskTargets(host, { clock, fetchImage, cluster });
   void keepInUse(clock, () => [...served.catalog.files.values(), ...diskTargets.files.values()], host.signal);
+  if (isKeyless) return { boots, installTracker: KEYLESS_TRACKER, diskTargets, emit };
   const installTracker = await startInstallTracker(host, {
     source,
+    bundle,
     cluster,
     onStage(node, address, stage) {
       emit({ v: 1, time: Math.round(clock.now()), kind: 'stage', node, address, stage });
@@ -259,6 +283,7 @@ async function openPorts(
     server: { address: own.address, http },
     clock,
     unknown,
+    standalone: request.standalone,
     binaries,
     sockets,
     directory: () => served.catalog.directory,

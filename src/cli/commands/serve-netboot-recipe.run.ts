@@ -5,6 +5,7 @@ import { resolve } from 'node:path';
 import { requireCluster } from '../cluster-file.ts';
 import type { IchorContext } from '../context.ts';
 import { chooseInterface } from '../../app/netboot/interface.ts';
+import { standaloneMode } from '../../app/netboot/standalone.ts';
 import { listenAddress } from '../listen.ts';
 import { print } from '../output.ts';
 import { renderContainer, renderUnits, type RECIPES } from '../terminal/service-recipe.ts';
@@ -19,16 +20,17 @@ export async function printRecipe(
   kind: (typeof RECIPES)[number],
 ): Promise<void> {
   const cluster = await requireCluster(context, flags.file);
+  const ageKeyFile = standaloneMode(cluster, flags) === 'keyless' ? undefined : findAgeKeyFile(context);
   const { username, uid, gid } = userInfo();
   const recipe = {
     cluster: cluster.name,
-    command: [...ownCommand(), 'serve', 'netboot', ...flagsToArguments(flags)],
+    command: [...ownCommand(), 'serve', 'netboot', ...(flags.standalone ? ['--standalone'] : []), ...flagsToArguments(flags)],
     folder: context.cwd,
     user: username,
     home: context.homeDir,
   };
   if (kind === 'container')
-    return print(context, renderContainer({ ...recipe, uid, gid, ageKeyFile: findAgeKeyFile(context) }));
+    return print(context, renderContainer({ ...recipe, uid, gid, ageKeyFile }));
   const listen = flags.listen === undefined ? undefined : listenAddress(flags.listen);
   const { name: device, address } = chooseInterface(cluster, listen?.host);
   return print(context, renderUnits({ ...recipe, device, address, httpPort: listen?.port ?? HTTP_PORT }));

@@ -4,6 +4,7 @@ import { nodesToArm } from '../../app/netboot/arming.ts';
 import { chooseInterface } from '../../app/netboot/interface.ts';
 import { startNetboot } from '../../app/netboot/netboot.ts';
 import { passedSockets } from '../../app/netboot/passed-sockets.ts';
+import { standaloneMode } from '../../app/netboot/standalone.ts';
 import { wallClock } from '../../base/system.ts';
 import { requireClusterAndWarn } from '../cluster-file.ts';
 import type { IchorContext } from '../context.ts';
@@ -34,6 +35,7 @@ export async function runServeNetboot(this: IchorContext, flags: ServeNetbootFla
     cluster,
     fetchImage: openImageFetcher(this, host.environment, flags.confirm),
     arming: { nodes: flags.arm === undefined ? [] : nodesToArm(selectNodes(cluster, flags.arm)), ms: flags.for },
+    standalone: standaloneMode(cluster, flags),
     own: chooseInterface(cluster, listen?.host),
     httpPort: listen?.port ?? HTTP_PORT,
     configPort: flags.configPort,

@@ -1,7 +1,7 @@
 /** The events of the boot server, as lines for a person. */
 import type { NetbootSummary } from '../../app/netboot/netboot.ts';
 import { decimalSize } from '../../base/byte-size.ts';
-import type { NetbootEvent, Subject } from '../../netboot/boot/event.ts';
+import { DISK_IS_TRIED_FIRST, type NetbootEvent, type Subject } from '../../netboot/boot/event.ts';
 import { isDiskFile } from '../../netboot/dhcp/answer.ts';
 import { problemOfOffer } from '../../netboot/doctor/other-offers.ts';
 import { describeRemote } from '../../netboot/doctor/remote-networks.ts';
@@ -51,7 +51,7 @@ function describeScript(event: NetbootEvent & { readonly kind: 'script' }): stri
   const { gives, machine, why } = event;
   switch (gives) {
     case 'talos':
-      return `${nameOf(event)}: starts Talos in memory`;
+      return `${nameOf(event)}: starts Talos in memory${why === DISK_IS_TRIED_FIRST ? ', unless its disk boots' : ''}`;
     case 'wipe':
       return `${nameOf(event)}: wipes its disk, and boots again: ${why}`;
     case 'disk':
@@ -95,6 +95,7 @@ export function renderNetbootSummary(summary: NetbootSummary): readonly string[]
     `Boot server on ${summary.interface}, ${address} (${summary.range === undefined ? 'proxyDHCP' : 'DHCP'}, TFTP, ${http}). Ctrl-C stops it.`,
     `Talos is served to ${shortList(nodes)}. ${others}`,
     ...left.map((name) => `warning: ${name} has no mac, uuid or serial: its machine cannot be identified`),
+    ...describeStandalone(summary),
     ...describeDhcpSetup(summary),
     ...summary.remote.map(
       (one) =>
@@ -103,6 +104,17 @@ export function renderNetbootSummary(summary: NetbootSummary): readonly string[]
     ...FIRMWARE.filter(({ file }) => !binaries.includes(file)).map(
       ({ name, file }) => `${FIRMWARE_NAMES[name] ?? name} cannot boot here: there is no ${file}. ${IPXE_INSTALL_HINT}`,
     ),
+  ];
+}
+
+function describeStandalone({ standalone, unanswered = [] }: NetbootSummary): readonly string[] {
+  if (standalone === undefined) return [];
+  const order =
+    'Installed nodes are offered Talos too, so their firmware must try the disk first. Declare any other order with `power.netboot`.';
+  if (unanswered.length === 0) return [order];
+  return [
+    order,
+    `Nodes with \`power.netboot\` get no answer, and boot their disks: ${shortList(unanswered)}. To install one, run \`ichor serve netboot\` on the computer that has the age key.`,
   ];
 }
 

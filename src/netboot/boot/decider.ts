@@ -7,12 +7,17 @@ import { withConfigArguments, type BootTarget } from '../boot-target.ts';
 import type { BootPlan } from '../dhcp/answer.ts';
 import type { BootClient } from '../dhcp/client.ts';
 import type { MatchboxBoot } from '../existing/matchbox-tree.ts';
-import { diskScript, holdScript, identifyScript, machineScript, profileScript } from '../ipxe/script.ts';
+import { diskScript, holdScript, identifyScript, machineScript, profileScript, withDiskFirst } from '../ipxe/script.ts';
 import { ExpiringMap } from '../recent.ts';
 import type { BootDirectory, BootingMachine, BootNode } from './directory.ts';
 import type { DiskState } from './disk-state.ts';
+import { DISK_IS_TRIED_FIRST } from './event.ts';
+
+/** A standalone server hears of no wipe. An `armed` one has the secrets, and sees which nodes get installed; a `keyless` one knows no disk. */
+export type Standalone = 'keyless' | 'armed';
 
 export interface BootDeciderOptions {
+  readonly standalone?: Standalone | undefined;
   /** The nodes of the current cluster file. */
   directory(): BootDirectory;
   /** The last known state of the node's disk. */
@@ -76,7 +81,8 @@ export function createBootDecider(options: BootDeciderOptions): BootDecider {
       const order: BootInstruction =
         found.kind === 'node' ? bootInstructionFor(options, found.node) : { gives: 'hold', why: found.why };
       const { gives, why } = order;
-      if (gives === 'disk') return { kind: 'disk', why };
+      // A keyless server leaves such a machine to a server that knows its disk. Without any answer, the firmware boots the disk too.
+      if (gives === 'disk') return { kind: options.standalone === 'keyless' ? 'ignore' : 'disk', why };
       const image = 'target' in order ? signedImage(order.target, client) : undefined;
       if (image !== undefined) return { kind: 'image', path: image, why: `${why}, with Secure Boot` };
       if (client.ipxe === undefined && !options.hasFile(client.firmware.file))
@@ -92,7 +98,8 @@ export function createBootDecider(options: BootDeciderOptions): BootDecider {
       if (found.kind === 'node') {
         const order = resolveDeferredImage(options, found.node, bootInstructionFor(options, found.node), profile);
         const { gives, why } = order;
-        return { gives, node: found.node.name, why, text: renderScript(order, profile) };
+        const text = renderScript(order, profile);
+        return { gives, node: found.node.name, why, text: 'triesDisk' in order ? withDiskFirst(text) : text };
       }
       const { why } = found;
       if (profile !== undefined) {
@@ -114,11 +121,15 @@ export function createBootDecider(options: BootDeciderOptions): BootDecider {
 }
 
 function bootInstructionFor(options: BootDeciderOptions, node: BootNode): BootInstruction {
-  const { name, target, isPersistent = false } = node;
+  const { name, target, isPersistent = false, isNetworkFirst = false } = node;
   const disk = options.diskOf(name);
   if (disk === 'wipe') return { gives: 'wipe', target, args: [WIPE_ARGUMENT], why: `${name} will be reinstalled` };
   if (disk === 'from-network')
     return { gives: 'talos', target, args: options.configArguments(name), why: `it is ${name}` };
+  if (options.standalone !== undefined && !isNetworkFirst && !isPersistent)
+    return { gives: 'talos', target, args: [], why: DISK_IS_TRIED_FIRST, triesDisk: true };
+  if (options.standalone === 'keyless')
+    return { gives: 'disk', why: `${name} tries the network first, and this server cannot know what its disk holds` };
   if (!isPersistent) return { gives: 'disk', why: `${name} is installed` };
   // No config arguments are needed: Talos reads the config from the disk first.
   const own = options.diskTarget(node);
@@ -163,6 +174,8 @@ type BootInstruction =
       readonly why: string;
       /** True if the node must boot the same image as is installed on its disk. */
       readonly isInstalled?: true;
+      /** True if the disk may hold Talos after all. */
+      readonly triesDisk?: true;
     };
 
 /** Caches generated scripts, since machines request the same ones repeatedly. */

@@ -20,6 +20,8 @@ export interface BootNode {
   readonly target: BootTarget;
   /** True if the node always boots from the network, even after installation. */
   readonly isPersistent?: boolean;
+  /** True if the node declares that its firmware tries the network before the disk. */
+  readonly isNetworkFirst?: boolean;
   /** True if a matchbox profile covers the node, so the files of `target` are downloaded only on demand. */
   readonly isDeferred?: boolean;
 }

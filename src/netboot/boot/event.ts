@@ -38,3 +38,6 @@ export type NetbootFact =
 
 /** `installed` means that the machine runs from its disk. */
 export type MachineStage = 'maintenance' | 'installing' | 'installed';
+
+/** The `why` of a script that starts Talos only if the disk does not boot. */
+export const DISK_IS_TRIED_FIRST = 'it gets Talos unless its disk boots';

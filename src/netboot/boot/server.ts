@@ -14,7 +14,7 @@ import type { PassedSockets } from '../passed-sockets.ts';
 import { bootFileFor } from '../tftp/boot-file.ts';
 import { fileContent, textContent } from '../tftp/content.ts';
 import { startTftpServer, type TftpEvent, type TftpServer } from '../tftp/server.ts';
-import { createBootDecider, type BootDecider } from './decider.ts';
+import { createBootDecider, type BootDecider, type Standalone } from './decider.ts';
 import type { BootTarget } from '../boot-target.ts';
 import type { BootDirectory, BootNode } from './directory.ts';
 import type { NetbootEvent } from './event.ts';
@@ -26,6 +26,7 @@ export interface BootServerOptions {
   readonly server: BootServer;
   readonly clock: Clock;
   readonly unknown: 'hold' | 'ignore';
+  readonly standalone?: Standalone | undefined;
   /** Set if this server also leases addresses. */
   readonly leases?: Leases;
   readonly binaries: readonly IpxeBinary[];

@@ -2,6 +2,7 @@
 import type { Journal } from '../../store/journal.ts';
 import {
   addRecord,
+  asUnfollowed,
   bootRecord,
   recordOf,
   type TimelineEvent,
@@ -28,14 +29,16 @@ export async function readTimelines(journal: Journal, cluster: string): Promise<
   return timelines;
 }
 
-export async function openTimelines(journal: Journal, cluster: string): Promise<TimelineJournal> {
+/** `isKeyless`: the server cannot ask Talos, so it never sees a boot end. */
+export async function openTimelines(journal: Journal, cluster: string, isKeyless = false): Promise<TimelineJournal> {
   const timelines = await readTimelines(journal, cluster);
   let seq = 0;
   return {
     timelines: () => timelines,
     async take(event) {
-      const record = recordOf(timelines, event);
-      if (record === undefined) return undefined;
+      const made = recordOf(timelines, event);
+      if (made === undefined) return undefined;
+      const record = isKeyless ? asUnfollowed(made) : made;
       addRecord(timelines, record);
       seq += 1;
       await journal.append(cluster, { v: 1, runId: RUN_ID, seq, ...record });

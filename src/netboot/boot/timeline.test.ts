@@ -45,6 +45,20 @@ const BOOT = [
 ] as const satisfies readonly NetbootFact[];
 
 describe('a boot timeline', () => {
+  it.each([
+    [4, undefined],
+    [5, 'has-kernel'],
+    [6, undefined],
+  ])('of a server without secrets stalls only where a request must follow: %i events, %s', async (count, step) => {
+    const journal = createMemoryJournal();
+    const timelines = await openTimelines(journal, 'lab', true);
+    for (const fact of BOOT.slice(0, count)) await timelines.take({ v: 1, time: 0, ...fact });
+
+    const stored = [...(await readTimelines(journal, 'lab')).values()];
+
+    expect(stored.map((one) => stuckMachine(one, 600_000)?.step)).toEqual([step]);
+  });
+
   // @proves S4-3 S4-35
   it('runs from the first packet to Talos, and restarts at the next boot', async () => {
     const journal = createMemoryJournal();

@@ -89,6 +89,13 @@ export function addRecord(timelines: Map<string, Timeline>, record: BootRecord):
 
 export const NOT_ANSWERED = 'not answered';
 
+const NOT_FOLLOWED = 'not followed further';
+
+/** For a server that cannot ask Talos. It hears nothing more of a machine that boots its disk or has its image, which is no stall. */
+export function asUnfollowed(record: BootRecord): BootRecord {
+  return record.step === 'told-talos' || record.step === 'has-image' ? { ...record, detail: NOT_FOLLOWED } : record;
+}
+
 /** A request after a longer gap counts as a new boot. */
 const SAME_START_MS = 60_000;
 
@@ -105,7 +112,8 @@ export function recordOf(timelines: Timelines, event: TimelineEvent): BootRecord
   // A lease alone is not progress: machines also get one when booting from disk, and running systems renew theirs.
   if (step === 'has-address' && (last?.step !== 'asked' || last.detail === NOT_ANSWERED)) return undefined;
   const isFirst = before === undefined || last === undefined || isNewStart(event, step, last);
-  const isKnown = !isFirst && before.steps.some((one) => one.step === step && one.detail === detail);
+  const isKnown =
+    !isFirst && before.steps.some((one) => one.step === step && [detail, NOT_FOLLOWED].includes(one.detail));
   if (isKnown) return undefined;
   return { kind: 'boot-step', time: event.time, step, isFirst, ...(detail !== undefined && { detail }), ...about };
 }
@@ -177,6 +185,7 @@ const STEP_TIMEOUTS_MS: Partial<Record<BootStep, number>> = {
 /** The step at which the machine is stuck, if any. */
 function stuckAt({ steps }: Timeline, now: number): BootStep | undefined {
   const last = steps.at(-1);
+  if (last?.detail === NOT_FOLLOWED) return undefined;
   const timeoutMs = last === undefined || last.detail === NOT_ANSWERED ? undefined : STEP_TIMEOUTS_MS[last.step];
   return last !== undefined && timeoutMs !== undefined && now - last.time > timeoutMs ? last.step : undefined;
 }

@@ -136,6 +136,20 @@ export function profileScript(
   ]);
 }
 
+/**
+ * Makes a script try the disk before anything else. On UEFI only a partition like that of Talos' systemd-boot counts. An iPXE that lacks
+ * these options prints its usage, and goes on.
+ */
+export function withDiskFirst(script: string): string {
+  const [signature = '', ...rest] = script.split('\n');
+  return [
+    signature,
+    'iseq ${platform} pcbios && sanboot --no-describe --drive 0x80 ||',
+    'iseq ${platform} efi && sanboot --no-describe --drive 0 --label EFI --extra \\EFI\\Linux ||',
+    ...rest,
+  ].join('\n');
+}
+
 export function diskScript(why: string): string {
   return lines(['#!ipxe', `echo ${sanitizeForIpxe(why)}: booting from the disk`, LOCAL_BOOT]);
 }

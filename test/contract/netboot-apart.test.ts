@@ -1,0 +1,112 @@
+/** A boot server that shares only the cluster file with the runs. test/real/netboot-apart.test.ts has the built program and real packets. */
+import { expect, test } from 'vitest';
+import { standaloneMode } from '../../src/app/netboot/standalone.ts';
+import { once } from '../../src/base/once.ts';
+import { operations } from '../../src/lifecycle/subjects.ts';
+import { runIpxe } from '../../src/sim/firmware/ipxe.ts';
+import { loadSound } from '../support/cluster-file.ts';
+import { broughtUp, edited, FILE } from '../support/edited-cluster.ts';
+import { bootFrom, serverApart } from '../support/netboot-in-process.ts';
+
+const PXE = `${FILE}boot: { primary: pxe }\n`;
+const FILES = { disk: PXE, network: PXE.replaceAll('platform: metal,', 'platform: metal, power: { netboot: true },') };
+const ORDERS = { disk: ['disk', 'network'], network: ['network', 'disk'] } as const;
+const [INSTALLED, SERVED] = ['v1.12.11', 'v1.12.10'] as const;
+const WORKER = { mac: '00:23:24:00:00:21' };
+const saved = once(() => broughtUp(PXE));
+
+const REBUILDS = {
+  'one node': {
+    operation: operations.rebuild({ node: 'w-1', wipeDisk: true }),
+    confirmed: ['erase:w-1', 'erase:w-1/sda'],
+    wiped: ['w-1'],
+  },
+  'all nodes': {
+    operation: operations.rebuildAll({ wipeDisk: true }),
+    confirmed: ['destroy:home', 'erase:cp-1', 'erase:cp-1/sda', 'erase:w-1', 'erase:w-1/sda'],
+    wiped: ['cp-1', 'w-1'],
+  },
+};
+
+test.each([
+  ['one node', 'disk', 'UEFI of 2019'],
+  ['one node', 'network', 'BIOS'],
+  ['all nodes', 'disk', 'UEFI'],
+] as const)('a rebuild of %s finishes, with the %s first on %s', async (what, first, ipxe) => {
+  const { operation, confirmed, wiped } = REBUILDS[what];
+  const world = await edited(PXE, { confirmed }, saved);
+  const netbooted = bootFrom(await serverApart(PXE), world.simulation, { bootOrder: ORDERS[first], ipxe });
+
+  const result = await world.using((run) => run.run(operation, { approve: async () => true }, AbortSignal.any([])));
+
+  expect(result.exit, result.message).toBe(0);
+  expect(netbooted.toSorted()).toEqual(wiped);
+  expect(world.simulation.inspect()).toMatchObject([{ nodeReady: true }, { nodeReady: true }]);
+});
+
+test.each([
+  ['keyless', 'disk', 'disk', 'UEFI of 2019', INSTALLED],
+  ['keyless', 'network', 'network', 'UEFI of 2019', INSTALLED],
+  ['keyless', 'network', 'disk', 'UEFI of 2019', INSTALLED],
+  ['keyless', 'disk', 'network', 'BIOS', INSTALLED],
+  ['keyless', 'disk', 'network', 'UEFI', INSTALLED],
+  // The documented limit: neither the firmware nor iPXE tries the disk.
+  ['keyless', 'disk', 'network', 'UEFI of 2019', SERVED],
+  ['armed', 'network', 'network', 'UEFI of 2019', INSTALLED],
+  [undefined, 'disk', 'network', 'UEFI of 2019', INSTALLED],
+] as const)(
+  'all nodes return from a power cut: standalone %s, %s declared first, %s set first, on %s, with %s',
+  async (standalone, declared, first, ipxe, talos) => {
+    const { simulation, clock } = await edited(FILES[declared], {}, saved);
+    const server = await serverApart(FILES[declared].replace(INSTALLED, SERVED), { standalone });
+    bootFrom(server, simulation, { bootOrder: ORDERS[first], ipxe });
+    const stages = new Set<string>();
+    simulation.onChange(() => {
+      for (const { stage } of simulation.inspect()) stages.add(stage);
+    });
+
+    for (const state of ['off', 'on'] as const) for (const name of simulation.names) simulation.power(name, state);
+    await clock.advance(10 * 60_000);
+
+    const back = { stage: 'running', nodeReady: true, talos };
+    expect(simulation.inspect()).toMatchObject([back, back]);
+    expect([...stages].filter((stage) => /maintenance|installing/.test(stage))).toEqual([]);
+  },
+);
+
+test.each([
+  ['keyless', 'disk', 'talos'],
+  ['keyless', 'network', 'disk'],
+  ['armed', 'disk', 'talos'],
+  ['armed', 'network', 'disk'],
+  [undefined, 'disk', 'disk'],
+  [undefined, 'network', 'disk'],
+] as const)(
+  'repeated requests for an installed node get no wipe and no config: standalone %s, %s first',
+  async (standalone, declared, gives) => {
+    const configArguments = () => ['talos.config=https://boot.test/config'];
+    const server = await serverApart(FILES[declared], { standalone, configArguments });
+
+    for (let count = 0; count < 10; count += 1)
+      expect(server.scriptFor(WORKER)).toMatchObject({ gives, text: expect.not.stringMatching(/wipe|talos\.config/) });
+  },
+);
+
+test('a UEFI machine with Windows gets Talos when its owner picks the network', async () => {
+  const { text } = (await serverApart(PXE)).scriptFor(WORKER);
+
+  const outcome = await runIpxe('script', {
+    settings: { platform: 'efi' },
+    disk: { holds: 'windows', isReadOnUefi: true },
+    fetch: async () => new Response(text),
+  });
+
+  expect(outcome.kind).toBe('boot');
+});
+
+test('a node that always netboots needs a server with the secrets', async () => {
+  const cluster = await loadSound(PXE.replace('primary: pxe', 'primary: pxe, persistent: true'));
+
+  expect(() => standaloneMode(cluster, { standalone: true })).toThrow('cp-1 has `boot.persistent`');
+  expect(standaloneMode(cluster, { standalone: true, arm: ['w-1'] })).toBe('armed');
+});
