@@ -25,3 +25,12 @@ test.each([
   expect(recipe).toContain(`serve netboot ${flags}`.trim());
   expect(recipe.includes('keys.txt')).toBe(hasKey);
 });
+
+test('the container gets iPXE and the matchbox folder', async () => {
+  writeFileSync(folder.path('snponly.efi'), '');
+
+  const recipe = await containerRecipe('--ipxe . --matchbox /srv/matchbox');
+
+  expect(recipe).toContain(`${folder.path('snponly.efi')}:ro`);
+  expect(recipe).toContain('/srv/matchbox:/srv/matchbox:ro');
+});

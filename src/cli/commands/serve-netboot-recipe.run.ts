@@ -6,6 +6,7 @@ import { requireCluster } from '../cluster-file.ts';
 import type { IchorContext } from '../context.ts';
 import { chooseInterface } from '../../app/netboot/interface.ts';
 import { standaloneMode } from '../../app/netboot/standalone.ts';
+import { findIpxeBinaries, SYSTEM_FOLDERS } from '../../netboot/ipxe/binaries.ts';
 import { listenAddress } from '../listen.ts';
 import { print } from '../output.ts';
 import { renderContainer, renderUnits, type RECIPES } from '../terminal/service-recipe.ts';
@@ -24,16 +25,28 @@ export async function printRecipe(
   const { username, uid, gid } = userInfo();
   const recipe = {
     cluster: cluster.name,
-    command: [...ownCommand(), 'serve', 'netboot', ...(flags.standalone ? ['--standalone'] : []), ...flagsToArguments(flags)],
+    command: [
+      ...ownCommand(),
+      'serve',
+      'netboot',
+      ...(flags.standalone ? ['--standalone'] : []),
+      ...flagsToArguments(flags),
+    ],
     folder: context.cwd,
     user: username,
     home: context.homeDir,
   };
   if (kind === 'container')
-    return print(context, renderContainer({ ...recipe, uid, gid, ageKeyFile }));
+    return print(context, renderContainer({ ...recipe, uid, gid, ageKeyFile, served: servedPaths(context, flags) }));
   const listen = flags.listen === undefined ? undefined : listenAddress(flags.listen);
   const { name: device, address } = chooseInterface(cluster, listen?.host);
   return print(context, renderUnits({ ...recipe, device, address, httpPort: listen?.port ?? HTTP_PORT }));
+}
+
+/** Names each binary, since it may be a link that leads out of its folder. The working folder is mounted anyway. */
+function servedPaths({ cwd }: IchorContext, { ipxe, matchbox = '.' }: ServeNetbootFlags): readonly string[] {
+  const binaries = findIpxeBinaries(ipxe === undefined ? SYSTEM_FOLDERS : [resolve(cwd, ipxe)]);
+  return [...binaries.map(({ path }) => path), resolve(cwd, matchbox)].filter((path) => path !== resolve(cwd));
 }
 
 function findAgeKeyFile({ env, cwd, homeDir }: IchorContext): string | undefined {

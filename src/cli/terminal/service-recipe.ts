@@ -162,17 +162,19 @@ export interface ContainerRecipe extends ServiceRecipe {
   readonly gid: number;
   /** The user's age key, if it is in a file. */
   readonly ageKeyFile: string | undefined;
+  /** The host's files and folders that the server hands out. The container's image has no iPXE. */
+  readonly served?: readonly string[];
 }
 
 /**
  * The container uses the host's paths, and the host's network to receive broadcasts. The server runs as the user, who owns the private
  * files. `docker run --user` would drop the capability for ports 67 and 69, so setpriv changes the user and keeps just that capability.
  */
-export function renderContainer({ command, folder, home, uid, gid, ageKeyFile }: ContainerRecipe): string {
+export function renderContainer({ command, folder, home, uid, gid, ageKeyFile, served = [] }: ContainerRecipe): string {
   // A single executable's command line has no script path before `serve`.
   const isSingle = command[1] === 'serve';
   const [program = '', ...words] = command.slice(isSingle ? 0 : 1);
-  const readOnly = [isSingle ? program : program.replace(/\/(?:bin|dist)\/.*$/, ''), ageKeyFile ?? []].flat();
+  const readOnly = [isSingle ? program : program.replace(/\/(?:bin|dist)\/.*$/, ''), ageKeyFile ?? [], served].flat();
   const kept = [`${home}/.cache/ichor`, `${home}/.local/state/ichor`];
   const mounts = [
     ...readOnly.map((path) => `${path}:${path}:ro`),
