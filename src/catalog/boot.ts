@@ -39,8 +39,14 @@ const FIRMWARE_NAMES: Readonly<Record<BootMedium, string>> = {
   redfish: 'virtual CD',
 };
 
-export function mediaOf({ primary, backup }: BootPolicy): readonly BootMedium[] {
-  return [primary, backup].filter((medium) => medium !== undefined);
+/** `isNetworkFirst` is the node's `power.netboot`, which implies PXE if the policy names no network boot. */
+export function mediaOf({ primary, backup }: BootPolicy, isNetworkFirst = false): readonly BootMedium[] {
+  const media = [primary, backup].filter((medium) => medium !== undefined);
+  return isNetworkFirst && !media.some((medium) => isNetwork(medium)) ? [...media, 'pxe'] : media;
+}
+
+export function isNetwork(medium: BootMedium): boolean {
+  return medium === 'pxe' || medium === 'http';
 }
 
 /** The disk comes first. Firmware skips an empty disk, so the other media boot only until Talos is installed. */

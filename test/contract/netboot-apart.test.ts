@@ -110,3 +110,17 @@ test('a node that always netboots needs a server with the secrets', async () => 
   expect(() => standaloneMode(cluster, { standalone: true })).toThrow('cp-1 has `boot.persistent`');
   expect(standaloneMode(cluster, { standalone: true, arm: ['w-1'] })).toBe('armed');
 });
+
+test.each([
+  ['disk', 'it needs --standalone'],
+  ['network', 'start `ichor serve netboot` on this computer'],
+] as const)('with the %s first, each plan that wipes the disk says: %s', async (declared, advice) => {
+  const world = await edited(FILES[declared], {}, saved);
+  const reset = operations.reset({ node: 'w-1', what: ['system-disk'] });
+
+  for (const operation of [reset, ...Object.values(REBUILDS).map((one) => one.operation)]) {
+    const { plan } = await world.using((run) => run.preview(operation, AbortSignal.any([])));
+
+    expect(plan.findings.find(({ rule }) => rule === 'way-back-unseen')?.hint).toContain(advice);
+  }
+});

@@ -10,6 +10,7 @@ import { planReset, type ResetWork } from './plan-reset.ts';
 import { resetNode, type ResetStep } from './steps/reset-node.ts';
 import { installAdvice } from '../core/plan/consequences.ts';
 import { checkNextInstall } from './next-install.ts';
+import { bootServerFindings } from './way-back.ts';
 
 export function reset(
   work: Pick<ResetWork, 'node'> & Partial<Pick<ResetWork, 'what' | 'graceful' | 'off'>>,
@@ -26,7 +27,16 @@ export function reset(
       planOnNode(input, node, (draft) => {
         const findings = planReset(draft, { node, what, graceful, off });
         const needsInstall = resetNode.among(draft.steps).some(({ args }) => args.end !== 'back');
-        return [...findings, ...checkNextInstall(draft, node), ...(needsInstall ? installAdvice(input, node) : [])];
+        const losesDisk = resetNode.among(draft.steps).some(({ args }) => args.systemDisk);
+        const wayBack = input.cluster.nodes
+          .flatMap((one) => (losesDisk && one.name === node ? bootServerFindings(one) : []))
+          .map((finding) => ({ ...finding, severity: 'notice' as const }));
+        return [
+          ...findings,
+          ...wayBack,
+          ...checkNextInstall(draft, node),
+          ...(needsInstall ? installAdvice(input, node) : []),
+        ];
       }),
     end({ input, plan }) {
       const ending = { exit: 0, message: `${node} is wiped as requested${off ? ', and powered off' : ''}` } as const;

@@ -1,5 +1,5 @@
 /** Checks before a wipe that the machine will come up in maintenance mode and that this computer will find it. */
-import { mediaOf } from '../../catalog/boot.ts';
+import { isNetwork, mediaOf, type BootMedium } from '../../catalog/boot.ts';
 import { isContainer } from '../../catalog/platforms.ts';
 import { compareVersions } from '../../catalog/version.ts';
 import { nearRanges } from '../../observe/discovery/subnet-scan.ts';
@@ -35,10 +35,18 @@ export function reachabilityAfterWipeFindings(wiping: WipeContext): readonly Fin
   const errors = checks
     .flatMap((check) => check(wiping) ?? [])
     .map(({ why, hint }) => findingAboutNode(node, { ...byRule('no-way-back'), message: `${node.name} ${why}`, hint }));
-  const bootWarning = wiping.isVm ? undefined : checkBootMedium(wiping);
-  if (bootWarning === undefined) return errors;
-  const message = `${node.name} ${bootWarning.why}`;
-  return [...errors, findingAboutNode(node, { ...byRule('way-back-unseen'), message, hint: bootWarning.hint })];
+  return wiping.isVm ? errors : [...errors, ...unseenFindings(node, checkBootMedium(wiping))];
+}
+
+/** Names the boot server that the node needs once its system disk is wiped. Empty if it needs none, or if any will do. */
+export function bootServerFindings(node: NodeSpec): readonly Finding[] {
+  return unseenFindings(node, checkBootServer(node));
+}
+
+function unseenFindings(node: NodeSpec, obstacle: Obstacle): readonly Finding[] {
+  if (obstacle === undefined) return [];
+  const message = `${node.name} ${obstacle.why}`;
+  return [findingAboutNode(node, { ...byRule('way-back-unseen'), message, hint: obstacle.hint })];
 }
 
 function checkDirectConnection({ seen: { reached } }: WipeContext): Obstacle {
@@ -99,14 +107,31 @@ function newerTalos({ node, seen, wholeDisk, isRebuilt }: WipeContext): Obstacle
 function checkBootMedium({ node, wholeDisk }: WipeContext): Obstacle {
   const media = otherMedia(node);
   if (media.length === 0 || !(wholeDisk || node.boot.persistent === true)) return undefined;
+  return (
+    checkBootServer(node) ?? {
+      why: `must boot by ${media.join(' or ')} after its wipe, and Ichor cannot see its boot order`,
+      hint: 'Check that the USB drive is plugged in, or that the boot server is running.',
+    }
+  );
+}
+
+function checkBootServer(node: NodeSpec): Obstacle {
+  const media = otherMedia(node);
+  if (node.boot.persistent === true || !media.some((medium) => isNetwork(medium))) return undefined;
+  if (node.power?.netboot === true)
+    return {
+      why: 'tries the network first, so its boot server must know of the wipe, and one on another computer cannot',
+      hint: 'Before you go on, start `ichor serve netboot` on this computer, as the same user, unless the servers share your store. Stop any other boot server that has the age key.',
+    };
+  const drive = media.includes('usb') ? 'the USB drive is plugged in, or that ' : '';
   return {
     why: `must boot by ${media.join(' or ')} after its wipe, and Ichor cannot see its boot order`,
-    hint: 'Check that the USB drive is plugged in, or that the boot server is running.',
+    hint: `Check that ${drive}the boot server is running. On another computer, \`ichor serve netboot\` cannot know of the wipe: it needs --standalone or a shared store.`,
   };
 }
 
-function otherMedia({ boot }: NodeSpec): readonly string[] {
-  return mediaOf(boot).filter((medium) => medium !== 'disk');
+function otherMedia({ boot, power }: NodeSpec): readonly BootMedium[] {
+  return mediaOf(boot, power?.netboot).filter((medium) => medium !== 'disk');
 }
 
 function kernelArgsOf({ facts }: NodeObservation): readonly string[] {

@@ -61,7 +61,7 @@ export class NextBoot {
     );
     if (isAcknowledged || !(wipes || by?.name === 'netboot')) return by;
     throw new IchorError('refused', '`ichor serve netboot` is not running for this cluster on this computer', {
-      hint: 'The power state was not changed. Start the boot server as the same user, and run this command again.',
+      hint: 'The power state was not changed. Start the boot server as the same user, without --standalone, and run this command again.',
     });
   }
 

@@ -380,7 +380,7 @@ export const RUN_RULES = {
   'way-back-unseen': [
     'warning',
     'After its wipe the machine depends on a USB drive or a boot server, which Ichor cannot see.',
-    'Check the drive, the boot server and the boot order.',
+    'Check the drive, the boot server and the boot order. A boot server on another computer needs `--standalone`.',
     'in-plan',
   ],
   'waits-for-cni': [

@@ -188,7 +188,7 @@ function judgeEnd(step: ResetStep, observation: Observation, before?: Observatio
     [
       ...(step.args.systemDisk
         ? [
-            `Its disk is empty, so it must boot from a USB drive or the network. If \`ichor serve netboot\` runs on another computer, type \`boot ${step.node}\` in its terminal.`,
+            'Its disk is empty, so it must boot from a USB drive or the network. If `ichor serve netboot` runs on another computer, restart it with --standalone, and then restart the machine. A node with `power.netboot` needs the server on this computer.',
           ]
         : []),
       'In maintenance mode the machine may have another address: `ichor discover` lists what answers on the network.',
