@@ -49,10 +49,12 @@ export function isNetwork(medium: BootMedium): boolean {
   return medium === 'pxe' || medium === 'http';
 }
 
-/** The disk comes first. Firmware skips an empty disk, so the other media boot only until Talos is installed. */
-export function firmwareOrder(policy: BootPolicy): readonly string[] {
-  const media = mediaOf(policy).map((medium) => FIRMWARE_NAMES[medium]);
-  return [...new Set(policy.persistent === true ? media : ['disk', ...media])];
+/** The disk comes first, unless the node declares otherwise. Firmware skips an empty disk, so later media boot only until Talos is installed. */
+export function firmwareOrder(policy: BootPolicy, isNetworkFirst = false): readonly string[] {
+  const media = mediaOf(policy, isNetworkFirst);
+  const first = media.filter((medium) => isNetworkFirst && isNetwork(medium));
+  const order: readonly BootMedium[] = policy.persistent === true ? media : [...first, 'disk', ...media];
+  return [...new Set(order.map((medium) => FIRMWARE_NAMES[medium]))];
 }
 
 /** True if the schematic removes `HALT_ARGUMENT`. */
@@ -64,23 +66,27 @@ export interface BootFacts {
   readonly name: string;
   readonly talos: string;
   readonly secureboot: boolean;
+  /** The node's `power.netboot`. */
+  readonly isNetworkFirst?: boolean | undefined;
   readonly kernelArgs: readonly string[];
 }
 
 /** Instructions for setting up the firmware, one per line. Empty if the spec has no boot settings. */
 export function bootAdvice(policy: BootPolicy, facts: BootFacts): readonly string[] {
-  const media = mediaOf(policy);
+  const media = mediaOf(policy, facts.isNetworkFirst);
   if (media.length === 0) return [];
   return [
-    `first boot from ${media.map((medium) => `${MEDIUM_NAMES[medium]}${mediumCommandHint(medium, facts.name)}`).join(', else from ')}`,
-    orderAdvice(policy),
+    `first boot from ${media.map((medium) => `${MEDIUM_NAMES[medium]}${mediumCommandHint(medium, facts)}`).join(', else from ')}`,
+    orderAdvice(policy, facts),
     ...stickAdvice(policy, facts),
     ...networkAdvice(policy, facts),
     ...recoveryAdvice(policy, facts),
   ];
 }
 
-function mediumCommandHint(medium: BootMedium, name: string): string {
+function mediumCommandHint(medium: BootMedium, { name, isNetworkFirst }: BootFacts): string {
+  // Exported files would start Talos at every boot.
+  if (isNetworkFirst === true && isNetwork(medium)) return ' (ichor serve netboot)';
   const commands: Readonly<Record<BootMedium, string>> = {
     disk: `: ichor image download ${name} --asset diskImage`,
     usb: `: ichor image usb ${name}`,
@@ -92,9 +98,11 @@ function mediumCommandHint(medium: BootMedium, name: string): string {
   return ` (${commands[medium].slice(2)})`;
 }
 
-function orderAdvice(policy: BootPolicy): string {
+function orderAdvice(policy: BootPolicy, { isNetworkFirst }: BootFacts): string {
   if (policy.persistent === true)
     return `firmware order: ${firmwareOrder(policy).join(', then ')}, permanently: the machine boots from the network at every start`;
+  if (isNetworkFirst === true)
+    return `firmware order: ${firmwareOrder(policy, true).join(', then ')}, as \`power.netboot\` declares`;
   if (mediaOf(policy).every((medium) => medium === 'disk')) return 'firmware order: disk first';
   if (mediaOf(policy).every((medium) => medium === 'redfish'))
     return 'firmware order: disk first; the BMC boots virtual media once, and the order stays as it is';
@@ -114,13 +122,17 @@ function stickAdvice(policy: BootPolicy, { kernelArgs, talos }: BootFacts): read
   ];
 }
 
-function networkAdvice(policy: BootPolicy, { secureboot }: BootFacts): readonly string[] {
-  const media = mediaOf(policy);
+function networkAdvice(policy: BootPolicy, { secureboot, isNetworkFirst }: BootFacts): readonly string[] {
+  const media = mediaOf(policy, isNetworkFirst);
   if (!media.includes('pxe') && !media.includes('http')) return [];
+  const fromDisk =
+    isNetworkFirst === true
+      ? 'once Talos is installed, the machine boots its disk unless you order a network boot'
+      : 'if the network is before the disk in the boot order, the machine runs the served image instead of the installed one';
   const what =
     policy.persistent === true
       ? 'once Talos is installed, `ichor serve netboot` boots the machine with its installed version'
-      : 'if the network is before the disk in the boot order, the machine runs the served image instead of the installed one';
+      : fromDisk;
   return [
     `in the firmware: network stack on, ${media.includes('http') ? 'HTTP boot' : 'PXE over IPv4'} for the card with the node's MAC; ${what}`,
     ...(secureboot

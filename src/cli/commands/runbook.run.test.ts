@@ -66,3 +66,17 @@ test("the runbook says that a boot order in the notes may differ from Ichor's", 
 
   expect(page).toContain('Recommended boot order: disk, then USB. If a note below gives a different order');
 });
+
+test.each([
+  ['', 'network, then disk'],
+  [', boot: { primary: usb, backup: pxe }', 'network, then disk, then USB'],
+  [', boot: { primary: http }', 'network (HTTP), then disk'],
+])('the runbook and `image explain` print the order that `power.netboot` declares%s', async (boot, order) => {
+  const keys = `${METAL}, power: { netboot: true }${boot}`;
+
+  const page = await run(keys, 'runbook', 'box');
+
+  expect(page).toContain(`Boot order: ${order}\n`);
+  expect(page).toContain(`restore the boot order (${order})`);
+  expect(await run(keys, 'image', 'explain', '--node', 'box')).toContain(`firmware order: ${order}, as`);
+});

@@ -16,7 +16,7 @@ export function renderFirstBoot(
     // The suggested commands use the placeholder NODE, so that machines that boot the same way share one set of instructions.
     const { talos, boot, image } = node;
     const facts = { name: 'NODE', talos, secureboot: image.secureboot, kernelArgs: image.kernelArgs };
-    const advice = bootAdvice(boot, facts)
+    const advice = bootAdvice(boot, { ...facts, isNetworkFirst: node.power?.netboot })
       .map((line) => `  ${line}`)
       .join('\n');
     if (advice !== '') groups.set(advice, [...(groups.get(advice) ?? []), node.name]);

@@ -1,6 +1,6 @@
 /** Renders a machine's runbook as Markdown: its details, location and recovery steps. The page contains no secrets. */
 import { shellWord } from '../../base/shell-word.ts';
-import { firmwareOrder, isHaltRemoved, mediaOf, USB_BEHIND_DISK } from '../../catalog/boot.ts';
+import { firmwareOrder, isHaltRemoved, isNetwork, mediaOf, USB_BEHIND_DISK } from '../../catalog/boot.ts';
 import { isContainer } from '../../catalog/platforms.ts';
 import { mediaImageOf } from '../../images/node-image.ts';
 import { consoleUrl } from '../../providers/proxmox/console.ts';
@@ -67,9 +67,9 @@ function accessRows({ power = DEFAULT_POWER, proxmox, notes }: NodeSpec): readon
   ];
 }
 
-function firmwareSection({ boot, image, notes }: NodeSpec): readonly string[] {
+function firmwareSection({ boot, image, notes, power }: NodeSpec): readonly string[] {
   const hasOwnOrder = notes?.firmware?.some((note) => /boot order|\bfirst\b/i.test(note)) === true;
-  const order = firmwareOrder(boot).join(', then ');
+  const order = firmwareOrder(boot, power?.netboot).join(', then ');
   const settings = [
     hasOwnOrder
       ? `Recommended boot order: ${order}. If a note below gives a different order, that is the machine's actual setting.`
@@ -115,14 +115,14 @@ function machineSteps(cluster: Cluster, node: NodeSpec): readonly string[] {
   ];
 }
 
-function symptoms({ proxmox, boot }: NodeSpec): readonly string[] {
+function symptoms({ proxmox, boot, power }: NodeSpec): readonly string[] {
   const ofMetal = [
     'No picture: check its power supply. If fans run and the firmware does not start, clear the CMOS and enter the settings above.',
-    `The firmware finds nothing to boot: restore the boot order (${firmwareOrder(boot).join(', then ')}).`,
+    `The firmware finds nothing to boot: restore the boot order (${firmwareOrder(boot, power?.netboot).join(', then ')}).`,
   ];
   return [
     ...(proxmox === undefined ? ofMetal : ['The VM does not start: its task log in Proxmox has the cause.']),
-    'Talos says that it is already installed and was booted from another medium: take that medium out, or put the disk first.',
+    `Talos says that it is already installed and was booted from another medium: take that medium out, or put the disk ${power?.netboot === true ? 'before it' : 'first'}.`,
     "Talos' dashboard shows no address, or the wrong one: check cable, switch port, VLAN and DHCP.",
   ];
 }
@@ -144,7 +144,7 @@ function waysToWipe(cluster: Cluster, node: NodeSpec, menu: string): readonly st
     ];
   const { power = DEFAULT_POWER, boot } = node;
   const entry = 'choose "Reset Talos installation", which wipes the whole system disk';
-  const canNetboot = power.netboot || mediaOf(boot).some((medium) => ['pxe', 'http'].includes(medium));
+  const canNetboot = mediaOf(boot, power.netboot).some((medium) => isNetwork(medium));
   const iso = shellWord(mediaImageOf(cluster, node).urls.iso);
   return [
     `If its Talos API answers: ${rebuild}.`,

@@ -136,8 +136,14 @@ export async function runSchematic(this: IchorContext, flags: ImageFlags): Promi
   );
 }
 
-function adviceFor({ name, talos, boot, image }: NodeSpec): readonly string[] {
-  return bootAdvice(boot, { name, talos, secureboot: image.secureboot, kernelArgs: image.kernelArgs });
+function adviceFor({ name, talos, boot, image, power }: NodeSpec): readonly string[] {
+  return bootAdvice(boot, {
+    name,
+    talos,
+    secureboot: image.secureboot,
+    kernelArgs: image.kernelArgs,
+    isNetworkFirst: power?.netboot,
+  });
 }
 
 async function planNodeImages(context: IchorContext, flags: ImageFlags): Promise<readonly NodeImagePlan[]> {
