@@ -1,5 +1,5 @@
 /**
- * Downloads and verifies the images that nodes boot from the network. An image that several nodes share is fetched once.
+ * Downloads the images that nodes boot from the network. An image that several nodes share is fetched once.
  */
 import { readFile } from 'node:fs/promises';
 import type { CachedAsset } from '../../images/cache/asset-cache.ts';

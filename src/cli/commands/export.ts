@@ -86,7 +86,7 @@ const netboot = buildCommand<ExportNetbootFlags, [string?], IchorContext>({
       },
       download: {
         kind: 'boolean',
-        brief: 'Also download and verify kernels and initramfs, and use the factory’s kernel arguments',
+        brief: 'Also download kernels and initramfs, and use the factory’s kernel arguments',
         default: false,
       },
       ...publishFlag,
