@@ -7,7 +7,7 @@ import { basename } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import { missingIn, programsOf, readGuide, renderScript, updateGuide } from '../../tools/check-docs.ts';
-import { runInGuideShell } from '../support/guide-shell.ts';
+import { lacksNetworkFor, runInGuideShell } from '../support/guide-shell.ts';
 import { hasPrograms } from '../support/needs.ts';
 import { GUIDE_CLUSTERS } from '../support/guide-clusters.ts';
 
@@ -27,6 +27,7 @@ describe('guides', () => {
     const text = readFileSync(ROOT + page, 'utf8');
     const blocks = readGuide(text);
     skip(!hasPrograms(...programsOf(blocks)));
+    skip(lacksNetworkFor(renderScript(blocks)), 'needs user namespaces and ip');
 
     const { code, output } = await runInGuideShell(renderScript(blocks));
     mkdirSync(`${ROOT}tmp/guides`, { recursive: true });

@@ -1,5 +1,5 @@
 /** The shell in which a guide's commands run: `ichor` on the PATH, a home of its own, and functions for the set-up that readers do not see. */
-import { spawn } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { generateIdentity, identityToRecipient } from 'age-encryption';
@@ -46,16 +46,28 @@ control() {
 settle() { control '{"do":"settle"}'; }
 simulate() {
   mkfifo sim.fifo && exec 9<>sim.fifo && rm sim.fifo && : >"$TMPDIR"/sim.log
-  ichor sim --world world.json --speed 60 --control "$@" <&9 >>"$TMPDIR"/sim.log 2>&1 &
+  ichor sim --world world.json --speed "\${speed:-60}" --control "$@" <&9 >>"$TMPDIR"/sim.log 2>&1 &
   simulator=$!
   control '{"do":"inspect"}'
   export ICHOR_WORLD=$PWD/world.json
+}
+add_network() {
+  ip link set lo up && ip link add lab type veth peer name switch && ip address add "$1" dev lab &&
+    ip link set switch up && ip link set lab up
 }
 bring_up() { { [ $# = 0 ] || use_cluster "$1"; } && use_secrets && simulate && ichor apply --yes; }
 `;
 
 /** A script that brings a cluster up with a plaintext bundle. It gets one, since `ichor secrets generate` takes seconds. */
 const USES_PLAINTEXT = /^ichor apply --yes --plaintext$/m;
+
+/** A script that sends real boot packets. It runs in a network namespace of its own. */
+const ADDS_NETWORK = /^add_network /m;
+
+/** True if the script needs a network namespace, and this computer cannot make one. */
+export function lacksNetworkFor(script: string): boolean {
+  return ADDS_NETWORK.test(script) && spawnSync('unshare', ['-Urn', 'ip', 'link']).status !== 0;
+}
 
 export interface ShellResult {
   readonly code: number | null;
@@ -100,7 +112,8 @@ async function prepare(sandbox: Sandbox): Promise<void> {
 }
 
 function bash(sandbox: Sandbox, script: string): Promise<ShellResult> {
-  const child = spawn('bash', ['-c', script], {
+  const [program = '', ...before] = [...(ADDS_NETWORK.test(script) ? ['unshare', '-Urn'] : []), 'bash'];
+  const child = spawn(program, [...before, '-c', script], {
     cwd: sandbox.folder,
     env: { ...sandbox.env, PATH: `${sandbox.path('bin')}:${sandbox.env['PATH']}` },
     stdio: ['ignore', 'pipe', 'pipe'],
