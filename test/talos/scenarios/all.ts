@@ -36,6 +36,7 @@ import { storageReboots } from './storage-reboots.ts';
 import { abandonedRotation, outdatedBundle } from './two-checkouts.ts';
 import { kubernetesUpgrade, rewrite } from './upgrades.ts';
 import { vmInstall, vmDestroy, vmNetboot, vmRebuild } from './vm-installs.ts';
+import { vmNetbootApart } from './vm-netboot-apart.ts';
 import { vmConfigReboot, vmExtension, vmFailingInstaller, vmRollback, vmUpgrade } from './vm-upgrades.ts';
 import { vmLockedVolume, vmStateEncryption, vmVolumeEdits, vmVolumes } from './vm-volumes.ts';
 import { watching } from './watching.ts';
@@ -154,6 +155,7 @@ export const SCENARIOS: readonly Scenario[] = [
   vmStateEncryption,
   vmRebuild,
   vmDestroy,
+  vmNetbootApart,
   vmNetboot,
   nextTalos,
   onboarding,
