@@ -216,8 +216,10 @@ test('an upgrade goes on without a change that only the new version knows, and t
   const result = await after.apply();
 
   expect(result, result.message).toMatchObject({ exit: 0 });
-  expect(doneSteps(after)).toEqual([
-    ...probed(['save-etcd', 'upgrade/cp-1']),
+  expect(doneSteps(after).slice(0, 2).toSorted()).toEqual(['probe-pods/before', 'save-etcd']);
+  expect(doneSteps(after).slice(2)).toEqual([
+    'upgrade/cp-1',
+    'probe-pods/after',
     'reboot-for-config/cp-1',
     'probe-pods/after',
   ]);

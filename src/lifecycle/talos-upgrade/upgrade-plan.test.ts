@@ -21,8 +21,8 @@ describe('the plan', () => {
 
     expect(waits(plan)).toEqual([
       ['probe-pods/before', []],
-      ['save-etcd', ['probe-pods/before']],
-      ['upgrade/cp-1', ['save-etcd']],
+      ['save-etcd', []],
+      ['upgrade/cp-1', ['probe-pods/before', 'save-etcd']],
       ['upgrade/cp-2', ['save-etcd', 'upgrade/cp-1']],
       ['upgrade/cp-3', ['save-etcd', 'upgrade/cp-2']],
       ['upgrade/w-1', ['upgrade/cp-3']],
@@ -96,8 +96,8 @@ describe('the plan', () => {
 
     expect(waits(plan)).toEqual([
       ['probe-pods/before', []],
-      ['save-etcd', ['probe-pods/before']],
-      ['upgrade/cp-1', ['save-etcd']],
+      ['save-etcd', []],
+      ['upgrade/cp-1', ['probe-pods/before', 'save-etcd']],
       ['upgrade/cp-3', ['save-etcd', 'upgrade/cp-1']],
       ['probe-pods/after', ['upgrade/cp-3']],
     ]);

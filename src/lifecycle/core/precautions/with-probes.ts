@@ -10,6 +10,7 @@ import { traitsOf } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
 import { changeKeys, withInterimProbes, type MakeProbe } from './interim-probes.ts';
 import { probePods } from './probe-pods.ts';
+import { saveEtcd } from './save-etcd.ts';
 
 /**
  * Each round of a run ends with a probe, which is the next round's baseline, so an upgrade path stops at the stage that breaks something. A
@@ -104,9 +105,9 @@ function startsOrEndsCluster(step: Step): boolean {
   return startsEtcd === 'empty' || endsApi === true || givesUpQuorum === true;
 }
 
-/** Changes wait for the baseline, and so do backups, which would contain its pods. Image pulls and cleanups run beside it. */
+/** Changes and precautions wait for the baseline. Image pulls, cleanups and an upgrade's backup run beside it. */
 function afterBaseline(steps: readonly Step[], baseline: Step): readonly Step[] {
-  const early = preparingSteps(steps);
+  const early = [...preparingSteps(steps), ...upgradeBackups(steps)];
   const mustWait = (step: Step): boolean => {
     const { isPrecaution, cleansUp } = traitsOf(step);
     return (step.impact !== 'none' || isPrecaution === true) && cleansUp !== true && !early.includes(step);
@@ -119,4 +120,15 @@ function afterBaseline(steps: readonly Step[], baseline: Step): readonly Step[] 
     ordered.push(mustWait(step) && !isBehind ? { ...step, waitsFor: [baseline.id, ...step.waitsFor] } : step);
   }
   return ordered;
+}
+
+/**
+ * Such a backup may contain the probe's pods, which expire with their Job after a restore. A backup before a wipe is meant to be restored, so
+ * it is kept free of them.
+ */
+function upgradeBackups(steps: readonly Step[]): readonly Step[] {
+  return saveEtcd.among(steps).filter(({ id, args }) => {
+    const guarded = steps.filter(({ waitsFor }) => waitsFor.includes(id));
+    return args.holders === undefined && guarded.some((step) => traitsOf(step).upgrades !== undefined);
+  });
 }
