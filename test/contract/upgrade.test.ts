@@ -182,7 +182,7 @@ describe.each([
     const fewest = fewestVoters(on);
     const pull = talos.startsWith('v1.12') ? 'ImagePull' : 'Pull';
     const message = 'error pulling image: 1 error(s) occurred:\n\tregistry.example: no such host';
-    faults.add({ machine: 'cp-2', method: pull, nth: 1, fault: { kind: 'refused', code: 'NotFound', message } });
+    faults.add({ machine: 'cp-2', method: pull, fault: { kind: 'refused', code: 'NotFound', message } });
 
     const unpulled = await newer.apply();
     const untouched = callsInTurn(on, 'Upgrade');

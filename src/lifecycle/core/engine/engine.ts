@@ -12,6 +12,7 @@ import { JoiningWorkers } from './joining-workers.ts';
 import { HeadStart } from './control-planes-first.ts';
 import { createLimiter, type Limiter } from '../../../observe/discovery/concurrency-limit.ts';
 import type { Observer } from '../../../observe/observer/observer.ts';
+import { startPrefetch, stepsBehindPrecautions } from './prefetch.ts';
 import { StepRun } from './step-run.ts';
 import type { StepTools } from '../step/step-context.ts';
 import { kindOf, type StepDefinition } from '../step/step-kind.ts';
@@ -77,6 +78,7 @@ export async function runSteps(
     budgets: new BudgetHolds(engine.tools.confirmed),
     headStart: new HeadStart(engine.clock, firstOfControlPlanes(engine, steps)),
     diagnoses: new Diagnoses(engine.clock, engine.readCauses),
+    prefetching: stepsBehindPrecautions(steps),
     open: new Set(steps),
     endedAt: new Map(),
   };
@@ -103,6 +105,8 @@ interface SharedRunState extends RoundState {
   readonly budgets: BudgetHolds;
   /** Control planes start before the workers. */
   readonly headStart: HeadStart;
+  /** The steps that may download before their turn. */
+  readonly prefetching: ReadonlySet<Step>;
 }
 
 /** The control planes' steps that have an action and no dependencies. */
@@ -124,6 +128,8 @@ async function runInTurn(
   signal: AbortSignal,
 ): Promise<StepOutcome> {
   const { engine, disruptions } = shared;
+  const kind = (engine.kindOf ?? kindOf)(step);
+  const prefetch = shared.prefetching.has(step) ? startPrefetch(step, kind.action, engine.tools, signal) : undefined;
   const earlier = await Promise.all(before);
   const obstacle = earlier.find((outcome) => outcome.kind !== 'done' && outcome.kind !== 'skipped');
   let outcome: StepOutcome;
@@ -134,7 +140,6 @@ async function runInTurn(
     );
     outcome = { kind: 'blocked', step, by: obstacle.step.id };
   } else {
-    const kind = (engine.kindOf ?? kindOf)(step);
     const role = roleOf(engine, step);
     const stepRun = new StepRun({
       ...shared,
@@ -143,6 +148,7 @@ async function runInTurn(
       role,
       step,
       kind,
+      prefetched: prefetch?.take,
     });
     outcome = await stepRun.run(signal);
     const isDone = outcome.kind === 'done';
@@ -152,6 +158,7 @@ async function runInTurn(
         { step: step.id, ...(step.node === undefined ? {} : { node: step.node }) },
       );
   }
+  prefetch?.cancel();
   shared.open.delete(step);
   if (outcome.kind === 'done') shared.endedAt.set(step.node, monotonic(engine.clock));
   shared.headStart.markBegun(step.id);

@@ -20,12 +20,12 @@ import { createWait, RECOVERY_WAIT, turnWait, type Wait } from './step-wait.ts';
 import { deadEndError, WaitCauses, type RoundState, type WaitCause } from './wait-cause.ts';
 import { waitForChange } from './wait-for-change.ts';
 import type { Step } from '../step/step.ts';
-import type { ActionOutcome, BootServers, Clearing } from '../step/step-context.ts';
+import type { ActionOutcome, BootServers, Clearing, StepContext } from '../step/step-context.ts';
 import { traitsOf, type Judgement, type StepAction, type StepDefinition } from '../step/step-kind.ts';
 import { SteadinessWatch } from './steadiness.ts';
 import { OwnerWait } from './owner-wait.ts';
 
-export interface StepRunDeps extends RoundState {
+export interface StepRunDeps extends RoundState, Pick<StepContext, 'prefetched'> {
   readonly engine: Engine;
   readonly polls: Limiter;
   readonly actions: Limiter;
@@ -371,6 +371,7 @@ export class StepRun {
       ...engine.tools,
       signal,
       observation,
+      prefetched: this.#deps.prefetched,
       report: (message: string, kind?: 'notice') => this.#report.progress(message, kind),
       clearNode: (whenEmpty?: () => Promise<void>) => this.#clearNode(observation, signal, whenEmpty),
     };

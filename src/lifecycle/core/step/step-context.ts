@@ -114,6 +114,8 @@ export interface StepContext extends StepTools {
   /** The observation right before the action. */
   readonly observation: Observation;
   readonly report: Report;
+  /** The result of the action's `prefetch`, which may still be under way. Without one, the action must download by itself. */
+  readonly prefetched?: (() => Promise<string | undefined>) | undefined;
   /**
    * Call just before disrupting the node. Rechecks its peers, cordons it and evicts its pods; the engine uncordons it when the step ends.
    * `whenEmpty` runs after the drain, and the peers are then checked again.

@@ -218,6 +218,8 @@ export interface StepAction<S extends Step = Step> {
   admit?(step: S, observation: Observation, accepted?: number): Admission;
   /** How long a node may take to show the effect of a call; an earlier observation proves nothing. 5 s when absent. */
   readonly settleMs?: number;
+  /** Downloads what `run` needs, and resolves with its name. It runs beside the plan's precautions, so it must disturb nothing. */
+  prefetch?(step: S, tools: StepTools, signal: AbortSignal): Promise<string | undefined>;
   /** Makes the change. Called only while the step is judged as `due`: time alone never repeats a call. */
   run(step: S, context: StepContext): Promise<ActionOutcome>;
 }

@@ -40,6 +40,7 @@ import {
 } from '../../core/step/step-kind.ts';
 import type { NodeStep, Texts } from '../../core/step/step.ts';
 import { detectDowngrade } from '../../core/step/traits.ts';
+import { prefetchInstaller } from '../prefetch-installer.ts';
 import { withInstallerRecorded, recordUpgradedFrom } from '../record-installer.ts';
 import { confirmInstaller } from '../record-installers.ts';
 import { INSTALLER_STORE, isInstalledForNextBoot, otherImageObstacles, runInstaller } from '../run-installer.ts';
@@ -138,6 +139,7 @@ export const upgrade = defineStep<UpgradeStep>({
     // The node inspects the image and queries every etcd member before it starts.
     settleMs: 30_000,
     admit,
+    prefetch: prefetchInstaller,
     // The upgrade reboots the node.
     run: (step, context) => changeNode(step, context, (node) => run(step, context, node), { goesAway: true }),
   },
@@ -360,7 +362,7 @@ async function run(step: UpgradeStep, context: StepContext, node: OpenNode): Pro
   context.report(
     `${node.name} pulls ${isCustomInstaller(installer) ? installer : `the installer of ${step.args.talos}`}`,
   );
-  const image = await pullImage(node, installer, INSTALLER_STORE, context);
+  const image = (await context.prefetched?.()) ?? (await pullImage(node, installer, INSTALLER_STORE, context));
   const isInstalled = !(await needsLegacyCall(node)) && (await isInstalledForNextBoot(node, image));
   await sendInstallerSettings(step, node, context);
   // The settings that were just sent decide on the call.
