@@ -96,6 +96,14 @@ test('a pull that failed before the upgrade had its turn is repeated', async () 
   expect(callsOf(world, 'cp-1 Pull')).toBe(callsOf(world, 'w-1 Pull') + 1);
 });
 
+test('a probe ends without the pause of a poll', async () => {
+  const world = await raised();
+
+  await world.apply();
+
+  expect(timeOf(world, 'step-done', PROBE) - timeOf(world, 'step-waiting', PROBE)).toBeLessThan(1_000);
+});
+
 test('a saved plan whose backup waits for the probe is still valid', async () => {
   const { plan } = await (await raised()).plan();
   const waits: Readonly<Record<string, readonly string[]>> = { [BACKUP]: [PROBE], [UPGRADE]: [BACKUP] };

@@ -133,6 +133,7 @@ export class StepRun {
     for (;;) {
       signal.throwIfAborted();
       const polledAt = monotonic(engine.clock);
+      const accepted = this.#acceptedCalls;
       const turn = await this.#observeAndAct(signal);
       if (turn.kind === 'end') return turn.outcome;
       if (turn.kind === 'queue') {
@@ -157,6 +158,8 @@ export class StepRun {
       const waited = monotonic(engine.clock) - (this.#report.waitsFor?.since ?? polledAt);
       if (patienceMs !== undefined && waited >= patienceMs)
         return this.#report.fail(this.#deadlineError(wait, waited, cause));
+      // A precaution has verified its own result, so there is no effect to wait for.
+      if (this.#acceptedCalls > accepted && traitsOf(this.#deps.step).isPrecaution === true) continue;
       await this.#waitForNextPoll(monotonic(engine.clock) - polledAt, kind.deadlineMs - spent, signal);
       if (wait.isQueued === true || this.#ownerWait.isWaiting) this.#startedAt += monotonic(engine.clock) - polledAt;
     }
