@@ -1,24 +1,31 @@
 /**
- * The monthly upgrade of a single node on disks, from Talos 1.13 to 1.14: once by Ichor with its backup and probes, and once by `talosctl upgrade`
- * and `talosctl health`. Both start from the same snapshot.
+ * The monthly upgrade of a single node on disks, from Talos 1.13 to 1.14: once by Ichor with its backup and probes, and once by `talosctl upgrade`,
+ * which is timed until `talosctl health` passes and until a pod resolves a name. Both start from the same snapshot.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
 import { parse, stringify } from 'yaml';
+import { testPod } from '../src/kubernetes/addons/test-pod.ts';
 import type { RunEvent } from '../src/lifecycle/core/engine/event.ts';
 import { findCluster, startCluster, type RealCluster } from '../test/talos/cluster/cluster.ts';
+import { builtIchor } from '../test/talos/cluster/folder.ts';
 import { addressOf, KNOWN_BAD_ACCEPTED, VM } from '../test/talos/cluster/site.ts';
 import type { BenchResult } from './measure.ts';
 
 const [OLDER, NEWER] = ['1.13.9', '1.14.1'] as const;
 /** For what a node still does when it is called healthy. */
 const SETTLE_MS = 30_000;
+const SNAPSHOT = 'before-upgrade';
+const POD = 'resolver';
+const KUBECTL = ['kubectl', '--namespace=kube-system'];
 const TALOSCTL = ['talosctl', '-e', addressOf(VM.name), '-n', addressOf(VM.name)];
 const HEALTH = [...TALOSCTL, 'health', '--control-plane-nodes', addressOf(VM.name)];
 
-/** Uses the running cluster of this checkout, if there is one. It must be a single node with the older Talos. */
+/** Uses the running cluster of this checkout, if there is one. It must be a single node with the older Talos, or have this bench's snapshot. */
 export async function benchTalosUpgrade(): Promise<readonly BenchResult[]> {
+  // The sources may have changed since the cluster was started.
+  builtIchor();
   const running = findCluster();
   if (running !== undefined) return measure(running);
   const { cluster } = await startCluster({ controlPlanes: 0, workers: 0, hasVm: true, talos: OLDER });
@@ -31,58 +38,117 @@ export async function benchTalosUpgrade(): Promise<readonly BenchResult[]> {
 }
 
 async function measure(cluster: RealCluster): Promise<readonly BenchResult[]> {
-  await cluster.stop(VM.name);
-  cluster.vm.saveSnapshot('before-upgrade');
+  if (cluster.vm.kind.role !== 'alone') throw new Error(`this bench needs ${VM.name} as the only node`);
+  if (!cluster.vm.hasSnapshot(SNAPSHOT)) {
+    await requireTalos(cluster, OLDER);
+    // This also pulls the image of the test pods, so that neither side is timed for that.
+    await resolveNameInPod(cluster);
+    await removePod(cluster);
+    await cluster.stop(VM.name);
+    cluster.vm.saveSnapshot(SNAPSHOT);
+  }
   const path = join(cluster.folder, 'cluster.yaml');
   const changes = { talos: `v${NEWER}`, podImages: { test: 'busybox' }, accept: [KNOWN_BAD_ACCEPTED] };
   writeFileSync(path, stringify({ ...parse(readFileSync(path, 'utf8')), ...changes }));
 
-  const ours = await fromSnapshot(cluster, () =>
-    cluster.output('ichor', 'apply', '--yes', '--confirm', `reboot:${VM.name}`, '--output', 'json'),
-  );
-  const events: readonly RunEvent[] = JSON.parse(`[${ours.said.trim().replaceAll('\n', ',')}]`);
-  const [installer = ''] = new RegExp(`[^" ]+/metal-installer/\\w+:v${NEWER}`).exec(ours.said) ?? [];
-  const theirs = await fromSnapshot(cluster, async () => {
-    await cluster.output(...TALOSCTL, 'upgrade', '--image', installer);
-    return cluster.output(...HEALTH);
+  const ours = await fromSnapshot(cluster, () => withIchor(cluster));
+  // These figures must outlive a failure of the second half.
+  for (const { name, value, detail } of ours.parts) process.stderr.write(`  ${name}: ${seconds(value)}; ${detail}\n`);
+  const theirs = await fromSnapshot(cluster, () => withTalosctl(cluster, ours.installer));
+  const against = (what: string, ms: number): BenchResult => ({
+    name: `Talos ${OLDER} to ${NEWER} on a single node, against talosctl until ${what}`,
+    value: ours.ms / ms,
+    unit: 'ratio',
+    detail: `${seconds(ours.ms)}, and ${seconds(ms)} with talosctl`,
   });
   return [
-    {
-      name: `Talos ${OLDER} to ${NEWER} on a single node`,
-      value: ours.ms / theirs.ms,
-      unit: 'ratio',
-      limit: { atMost: 1.1 },
-      detail: `${(ours.ms / 1000).toFixed(0)} s, and ${(theirs.ms / 1000).toFixed(0)} s with talosctl`,
-    },
-    ...partsOf(events, ours.ms),
+    against('its health check passes', theirs.healthyMs),
+    { ...against('a pod resolves a name', theirs.resolvedMs), limit: { atMost: 1.1 } },
+    ...ours.parts,
   ];
 }
 
-/** The steps run one after another. The rest is observing, planning and the checks at the end. */
-function partsOf(events: readonly RunEvent[], totalMs: number): readonly BenchResult[] {
-  const steps = events.flatMap((event): BenchResult[] =>
-    event.kind === 'step-done' ? [{ name: event.step ?? '', value: event.tookMs, unit: 'ms', detail: 'a step' }] : [],
-  );
-  const value = steps.reduce((left, step) => left - step.value, totalMs);
-  return [...steps, { name: 'the rest', value, unit: 'ms', detail: 'observing, planning and the health checks' }];
+async function withIchor(cluster: RealCluster) {
+  const start = Date.now();
+  const said = await cluster.output('ichor', 'apply', '--yes', '--confirm', `reboot:${VM.name}`, '--output', 'json');
+  const end = Date.now();
+  writeFileSync(join(cluster.folder, 'upgrade-events.jsonl'), said);
+  const events: readonly RunEvent[] = JSON.parse(`[${said.trim().replaceAll('\n', ',')}]`);
+  const probes = events.filter((event) => event.kind === 'step-done' && event.evidence.includes('and DNS work on'));
+  if (probes.length < 2) throw new Error(`a pod probe did not pass: see upgrade-events.jsonl in ${cluster.folder}`);
+  const [installer = ''] = new RegExp(`[^" ]+/metal-installer/\\w+:v${NEWER}`).exec(said) ?? [];
+  return { ms: end - start, installer, parts: partsOf(events, start, end) };
 }
 
-async function fromSnapshot(
-  cluster: RealCluster,
-  upgrade: () => Promise<string>,
-): Promise<{ readonly ms: number; readonly said: string }> {
+/** The pod starts beside the health check. After it, the pod's own start would be added to talosctl's time. */
+async function withTalosctl(cluster: RealCluster, installer: string) {
+  const start = Date.now();
+  await cluster.output(...TALOSCTL, 'upgrade', '--image', installer);
+  const [healthyMs, resolvedMs] = await Promise.all([
+    untilItPasses(cluster, HEALTH).then(() => Date.now() - start),
+    resolveNameInPod(cluster).then(() => Date.now() - start),
+  ]);
+  await removePod(cluster);
+  return { healthyMs, resolvedMs };
+}
+
+/** Steps overlap, so their times do not add up to the whole. */
+function partsOf(events: readonly RunEvent[], start: number, end: number): readonly BenchResult[] {
+  const steps = events.flatMap((event) =>
+    event.kind === 'step-done' ? [{ name: event.step ?? '', from: event.time - event.tookMs, to: event.time }] : [],
+  );
+  return [
+    { name: 'planning', from: start, to: Math.min(...steps.map(({ from }) => from)) },
+    ...steps,
+    { name: 'the closing health checks', from: Math.max(...steps.map(({ to }) => to)), to: end },
+  ].map(({ name, from, to }): BenchResult => ({
+    name,
+    value: to - from,
+    unit: 'ms',
+    detail: `from ${seconds(from - start)} to ${seconds(to - start)}`,
+  }));
+}
+
+/** Each side gets a boot of its own: an emulator that has run before has translated much of the code already. */
+async function fromSnapshot<T>(cluster: RealCluster, upgrade: () => Promise<T>): Promise<T> {
   await cluster.kill(VM.name);
-  cluster.vm.restoreSnapshot('before-upgrade');
+  cluster.vm.restoreSnapshot(SNAPSHOT);
   await cluster.start(VM.name);
-  await cluster.output('timeout', '600', 'sh', '-c', 'until "$@"; do sleep 5; done', 'sh', ...HEALTH);
+  await untilItPasses(cluster, HEALTH);
+  await resolveNameInPod(cluster);
+  await removePod(cluster);
   await wait(SETTLE_MS);
   await requireTalos(cluster, OLDER);
-  const start = performance.now();
-  const said = await upgrade();
-  const ms = performance.now() - start;
-  process.stderr.write(`  an upgrade took ${(ms / 1000).toFixed(0)} s\n`);
+  const result = await upgrade();
   await requireTalos(cluster, NEWER);
-  return { ms, said };
+  return result;
+}
+
+/** Like Ichor's probe, it starts a new pod on the pod network, past the scheduler. */
+async function resolveNameInPod(cluster: RealCluster): Promise<void> {
+  const script = "until timeout 3 nslookup kubernetes.default.svc.cluster.local. | grep -q '^Name:'; do sleep 1; done";
+  const pod = testPod({
+    name: POD,
+    image: 'busybox',
+    script,
+    spec: { nodeName: VM.name },
+    container: { imagePullPolicy: 'IfNotPresent' },
+  });
+  writeFileSync(join(cluster.folder, `${POD}.json`), JSON.stringify(pod));
+  await untilItPasses(cluster, [...KUBECTL, 'apply', '--server-side', '--validate=false', `--filename=${POD}.json`]);
+  await untilItPasses(cluster, [...KUBECTL, 'wait', `pod/${POD}`, '--for=jsonpath={.status.phase}=Succeeded']);
+}
+
+function removePod(cluster: RealCluster): Promise<string> {
+  return untilItPasses(cluster, [...KUBECTL, 'delete', `pod/${POD}`, '--ignore-not-found']);
+}
+
+function untilItPasses(cluster: RealCluster, command: readonly string[]): Promise<string> {
+  return cluster.output('timeout', '900', 'sh', '-c', 'until "$@"; do sleep 2; done', 'sh', ...command);
+}
+
+function seconds(ms: number): string {
+  return `${(ms / 1000).toFixed(0)} s`;
 }
 
 async function requireTalos(cluster: RealCluster, version: string): Promise<void> {

@@ -124,6 +124,10 @@ export class VirtualMachine {
     this.#copyState(VM_FOLDER, join(FOLDER, 'snapshots', name));
   }
 
+  hasSnapshot(name: string): boolean {
+    return existsSync(join(FOLDER, 'snapshots', name));
+  }
+
   /** The machine must be off. */
   restoreSnapshot(name: string): void {
     this.#copyState(join(FOLDER, 'snapshots', name), VM_FOLDER);
