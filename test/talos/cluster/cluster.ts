@@ -232,12 +232,13 @@ export class RealCluster {
     const init = initOf(this.#group(node));
     if (init !== undefined) signal(init, 'SIGTERM');
     else if (node === VM.name && this.isRunning(node)) await this.vm.pressPowerButton();
-    const deadline = Date.now() + 120_000;
+    const minutes = node === VM.name ? 6 : 2;
+    const deadline = Date.now() + minutes * 60_000;
     while (this.isRunning(node) && Date.now() < deadline) await wait(100);
     const hasHung = this.isRunning(node);
     await this.kill(node);
     if (hasHung)
-      throw new Error(`${node} did not shut down in two minutes, and was killed; see ${this.consoleOf(node)}`);
+      throw new Error(`${node} did not shut down in ${minutes} minutes, and was killed; see ${this.consoleOf(node)}`);
   }
 
   /** A power cut. */

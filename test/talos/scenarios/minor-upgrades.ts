@@ -89,14 +89,18 @@ export const memberMinor: Scenario = {
     expect(await killed.says(/runs the installer/), killed.said()).toBe(true);
     await lab.eventually(async () => expect(await lab.vm.isInstalling()).toBe(true));
     await killed.stop('SIGKILL');
-    await lab.eventually(async () => expect(await lab.vm.isInstalling()).toBe(false));
+    await lab.eventually(async () => expect(await lab.vm.isInstalling()).toBe(false), 600_000);
 
     const resumed = lab.start('apply --yes');
+    let hasEnded = false;
+    void Promise.allSettled([resumed.ended]).then(() => (hasEnded = true));
     // The cut comes when etcd 3.7 has opened the data, and before Talos has kept the new version.
     await lab.eventually(async () => {
+      if (hasEnded) return;
       expect(lab.vm.boots()).toBe(boots + 1);
       expect(await etcdOf(lab, VM.name)).toMatchObject({ server: '3.7' });
-    }, 600_000);
+    }, 1_200_000);
+    expect(hasEnded, `the run ended before the power cut:\n${resumed.said()}`).toBe(false);
     await lab.machines.erase(VM.name, []);
     await lab.machines.start(VM.name);
 

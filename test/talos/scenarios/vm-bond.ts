@@ -2,7 +2,7 @@
 import { expect } from 'vitest';
 import { addressOf, macOf, SITE, VM } from '../cluster/site.ts';
 import { askDoctor } from '../lab/advice.ts';
-import { at } from '../lab/facts.ts';
+import { at, expectHealthy } from '../lab/facts.ts';
 import type { Lab } from '../lab/lab.ts';
 import type { Scenario } from '../lab/scenario.ts';
 import { awaitReady, expectData, writeData } from '../lab/vm-life.ts';
@@ -52,7 +52,12 @@ export const singleBond: Scenario = {
 
     expect(failed.text).toMatch(/back on its old network/);
     await awaitReady(lab);
-    await lab.eventually(() => expectServed(lab));
+    // The cut outlasts the relays' connections, so Kubernetes' components start again.
+    await lab.eventually(() => expectServed(lab).then(() => expectHealthy(lab)), 600_000);
+    // If the file names an image for test pods, the failed run still owes its closing probe.
+    const { events } = await lab.ichor('apply --yes');
+    const steps = events.flatMap((event) => (event.kind === 'plan' ? event.plan.steps : []));
+    expect(steps.filter(({ impact }) => impact !== 'none')).toEqual([]);
     expect(lab.vm.boots()).toBe(boots);
   },
 };
