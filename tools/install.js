@@ -28,7 +28,7 @@ export function installPackages() {
 }
 
 /** Ends this process when npm fails. */
-export function runNpmIn(folder, args) {
+function runNpmIn(folder, args) {
   // An npm that runs this script passes its own settings on in the environment, such as --global.
   const { npm_config_include: _, ...inherited } = process.env;
   const here = ['--global=false', '--location=project', `--prefix=${folder}`];

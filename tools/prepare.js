@@ -3,22 +3,24 @@
 import { createHash } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { restoreDependencies, undoLinkToClone } from './global-install.js';
+import { undoLinkToClone } from './global-install.js';
 import { ensurePackages, root, run } from './install.js';
 
 const namesDev = (setting = '') => /\bdev\b/.test(setting);
 const isWithoutTools = namesDev(process.env.npm_config_omit) && !namesDev(process.env.npm_config_include);
 if (process.env.ICHOR_PREPARE === 'no' || isWithoutTools) process.exit(0);
 
-const globalFolder = undoLinkToClone(process.env);
+undoLinkToClone(process.env);
+// npm would pack without a bundled dependency that is missing, even though the library needs it.
+const { bundleDependencies } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
+const lacksBundle = bundleDependencies.some((name) => !existsSync(join(root, 'node_modules', name)));
 const stampFile = join(root, 'dist/.sources');
 const stamp = sourcesDigest();
-if (!existsSync(stampFile) || readFileSync(stampFile, 'utf8') !== stamp) {
+if (lacksBundle || !existsSync(stampFile) || readFileSync(stampFile, 'utf8') !== stamp) {
   ensurePackages();
   run(process.execPath, ['tools/build.js']);
   writeFileSync(stampFile, stamp);
 }
-if (globalFolder !== undefined) restoreDependencies(globalFolder);
 
 function sourcesDigest() {
   const files = ['src', 'ui']

@@ -9,7 +9,7 @@ import { Sandbox, startSimulator } from '../support/cli.ts';
 import { homeCluster } from '../support/home-cluster.ts';
 
 const root = fileURLToPath(new URL('../../', import.meta.url));
-const QUIET = ['--prefer-offline', '--no-audit', '--no-fund', '--loglevel=error'];
+const NPM_FLAGS = ['--prefer-offline', '--no-audit', '--no-fund', '--loglevel=warn'];
 /** Everything that the build needs: the others would only be fetched and thrown away again. */
 const BUILD_TOOLS: ReadonlySet<string> = new Set(['rolldown', 'typescript', '@types/node', 'esbuild', 'preact']);
 
@@ -32,7 +32,8 @@ describe('the installed package', () => {
     for (const name of ['package.json', 'package-lock.json']) keepBuildTools(sandbox.path('source', name));
     run('source', 'git', ['-c', 'user.name=test', '-c', 'user.email=test@example.com', 'commit', '-qam', 'Trim']);
     const global = ['--global', '--prefix', sandbox.path('prefix')];
-    run('.', 'npm', ['install', ...global, ...QUIET, `git+file://${sandbox.path('source')}`]);
+    const installed = run('.', 'npm', ['install', ...global, ...NPM_FLAGS, `git+file://${sandbox.path('source')}`]);
+    expect(installed).not.toMatch(/warn tar/i);
     mkdirSync(sandbox.path('user'));
     writeFileSync(sandbox.path('user', 'cluster.yaml'), homeCluster({ controlPlanes: 1 }));
 
