@@ -1,6 +1,6 @@
-/** The manual holds together: its links lead somewhere, the README lists every guide, and one page leads to all limits. */
+/** The manual holds together: its links lead somewhere, every page is in an index, and one page leads to all limits. */
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
 
@@ -40,10 +40,20 @@ test('every relative link leads to a file, and to a heading in it', () => {
   expect(broken).toEqual([]);
 });
 
-test('the README links to every guide', () => {
-  const readme = proseOf('README.md');
+/** The nearest README.md above a page. The changelog's index lies outside docs/. */
+function indexOf(page: string, folder = dirname(page)): string {
+  if (folder === 'docs/changelog') return 'CHANGELOG.md';
+  const index = join(folder, 'README.md');
+  return index !== page && existsSync(join(ROOT, index)) ? index : indexOf(page, dirname(folder));
+}
 
-  expect(DOCS.filter((page) => page.startsWith('docs/guide/') && !readme.includes(`(${page}`))).toEqual([]);
+test('every page is listed in its index', () => {
+  const missing = DOCS.flatMap((page) => {
+    const index = indexOf(page);
+    return proseOf(index).includes(`](${relative(dirname(index), page)})`) ? [] : `${index} lacks ${page}`;
+  });
+
+  expect(missing).toEqual([]);
 });
 
 test('the page of limits links to every section of limits', () => {
