@@ -104,6 +104,17 @@ test('a UEFI machine with Windows gets Talos when its owner picks the network', 
   expect(outcome.kind).toBe('boot');
 });
 
+test.each([
+  ['talos.platform=metal talos.experimental.wipe=system', 'kernel /own talos.platform=metal ||'],
+  ['talos.platform=metal talos.halt_if_installed=1', 'kernel /own talos.platform=metal ||'],
+  ['auto=true priority=critical', 'kernel http://boot.test/assets/talos/'],
+])('a matchbox profile cannot harm a node that may be installed: %s', async (args, line) => {
+  const profileFor = () => ({ group: 'default', kernel: '/own', initrd: [], args: args.split(' ') });
+
+  for (const standalone of ['keyless', 'armed'] as const)
+    expect((await serverApart(PXE, { standalone, profileFor })).scriptFor(WORKER).text).toContain(line);
+});
+
 test('a node that always netboots needs a server with the secrets', async () => {
   const cluster = await loadSound(PXE.replace('primary: pxe', 'primary: pxe, persistent: true'));
 

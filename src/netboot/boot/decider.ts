@@ -3,6 +3,7 @@
  * answer at every stage of its boot.
  */
 import { visibleText } from '../../base/visible-text.ts';
+import { HALT_ARGUMENT } from '../../catalog/boot.ts';
 import { withConfigArguments, type BootTarget } from '../boot-target.ts';
 import type { BootPlan } from '../dhcp/answer.ts';
 import type { BootClient } from '../dhcp/client.ts';
@@ -96,9 +97,11 @@ export function createBootDecider(options: BootDeciderOptions): BootDecider {
       const found = options.directory().find(machine);
       const profile = options.profileFor?.(found.kind === 'node' ? withListedMac(labels, found.node, machine) : labels);
       if (found.kind === 'node') {
-        const order = resolveDeferredImage(options, found.node, bootInstructionFor(options, found.node), profile);
+        const wanted = bootInstructionFor(options, found.node);
+        const usable = 'triesDisk' in wanted ? profileForUnknownDisk(profile) : profile;
+        const order = resolveDeferredImage(options, found.node, wanted, usable);
         const { gives, why } = order;
-        const text = renderScript(order, profile);
+        const text = renderScript(order, usable);
         return { gives, node: found.node.name, why, text: 'triesDisk' in order ? withDiskFirst(text) : text };
       }
       const { why } = found;
@@ -136,6 +139,13 @@ function bootInstructionFor(options: BootDeciderOptions, node: BootNode): BootIn
   return own === undefined
     ? { gives: 'hold', why: `the Talos image installed on ${name} is not downloaded yet` }
     : { gives: 'talos', target: own, args: [], why: `${name} has ${own.image.talos} on its disk`, isInstalled: true };
+}
+
+/** The disk may hold an installed node, so the profile must not wipe it, halt, or start another system's installer. */
+function profileForUnknownDisk(profile: MatchboxBoot | undefined): MatchboxBoot | undefined {
+  if (profile === undefined || !profile.args.some((argument) => argument.includes('talos.platform='))) return undefined;
+  const args = profile.args.filter((argument) => !argument.includes(WIPE_KEY) && !argument.includes(HALT_ARGUMENT));
+  return { ...profile, args };
 }
 
 /** Resolves a deferred node's image if it is needed after all: to wipe the disk, or because the matchbox profile that replaced it was removed. */
@@ -195,8 +205,9 @@ function createScriptWriter(server: string): (order: BootInstruction, profile: M
   };
 }
 
+const WIPE_KEY = 'talos.experimental.wipe';
 /** Talos wipes its disk on every boot with this argument, so it is served only once. */
-const WIPE_ARGUMENT = 'talos.experimental.wipe=system';
+const WIPE_ARGUMENT = `${WIPE_KEY}=system`;
 
 const SERVED_BY = 'served by `ichor serve netboot`';
 
