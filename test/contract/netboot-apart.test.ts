@@ -115,6 +115,17 @@ test.each([
     expect((await serverApart(PXE, { standalone, profileFor })).scriptFor(WORKER).text).toContain(line);
 });
 
+test('iPXE on a USB drive gets Talos, although a BIOS makes that drive the first disk', async () => {
+  const { text } = (await serverApart(PXE)).scriptFor(WORKER);
+
+  const outcome = await runIpxe('script', {
+    settings: { platform: 'pcbios', 'netX/chip': 'rtl8168' },
+    fetch: async () => new Response(text),
+  });
+
+  expect(outcome.kind).toBe('boot');
+});
+
 test('a node that always netboots needs a server with the secrets', async () => {
   const cluster = await loadSound(PXE.replace('primary: pxe', 'primary: pxe, persistent: true'));
 

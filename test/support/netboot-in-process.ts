@@ -79,7 +79,7 @@ async function ask(
   if (firmware === undefined) throw new Error(`there is no firmware for ${ipxe}`);
   if (server.planFor({ mac, firmware, protocol: 'pxe' }).kind !== 'script') return undefined;
   const outcome = await runIpxe('script', {
-    settings: { platform: ipxe === 'BIOS' ? 'pcbios' : 'efi' },
+    settings: ipxe === 'BIOS' ? { platform: 'pcbios', 'netX/chip': 'undionly' } : { platform: 'efi' },
     disk: { holds: installation === undefined ? 'nothing' : 'talos', isReadOnUefi: ipxe === 'UEFI' },
     fetch: async (url) => new Response(url === 'script' ? server.scriptFor({ mac }).text : 'image'),
   });

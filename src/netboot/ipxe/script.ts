@@ -138,13 +138,14 @@ export function profileScript(
 
 /**
  * Makes a script try the disk before anything else. On UEFI only a partition like that of Talos' systemd-boot counts. An iPXE that lacks
- * these options prints its usage, and goes on.
+ * these options prints its usage, and goes on. On BIOS only `undionly.kpxe` tries: an iPXE that started from a USB drive finds that drive as
+ * 0x80, and would start itself for ever.
  */
 export function withDiskFirst(script: string): string {
   const [signature = '', ...rest] = script.split('\n');
   return [
     signature,
-    'iseq ${platform} pcbios && sanboot --no-describe --drive 0x80 ||',
+    'iseq ${netX/chip} undionly && sanboot --no-describe --drive 0x80 ||',
     'iseq ${platform} efi && sanboot --no-describe --drive 0 --label EFI --extra \\EFI\\Linux ||',
     ...rest,
   ].join('\n');
