@@ -56,7 +56,7 @@ test.each([
   [undefined, 'disk', 'network', 'UEFI of 2019', INSTALLED],
 ] as const)(
   'all nodes return from a power cut: standalone %s, %s declared first, %s set first, on %s, with %s',
-  async (standalone, declared, first, ipxe, talos) => {
+  async (...[standalone, declared, first, ipxe, talos]) => {
     const { simulation, clock } = await edited(FILES[declared], {}, saved);
     const server = await serverApart(FILES[declared].replace(INSTALLED, SERVED), { standalone });
     bootFrom(server, simulation, { bootOrder: ORDERS[first], ipxe });
@@ -124,6 +124,12 @@ test('iPXE on a USB drive gets Talos, although a BIOS makes that drive the first
   });
 
   expect(outcome.kind).toBe('boot');
+});
+
+test('a keyless server says why it does not serve a node that has become persistent', async () => {
+  const server = await serverApart(PXE.replace('primary: pxe', 'primary: pxe, persistent: true'));
+
+  expect(server.scriptFor(WORKER).why).toContain('needs a server with the age key');
 });
 
 test('a node that always netboots needs a server with the secrets', async () => {

@@ -131,6 +131,9 @@ function bootInstructionFor(options: BootDeciderOptions, node: BootNode): BootIn
     return { gives: 'talos', target, args: options.configArguments(name), why: `it is ${name}` };
   if (options.standalone !== undefined && !isNetworkFirst && !isPersistent)
     return { gives: 'talos', target, args: [], why: DISK_IS_TRIED_FIRST, triesDisk: true };
+  // The server refuses such a node at its start, but a reloaded file may add one.
+  if (options.standalone === 'keyless' && isPersistent)
+    return { gives: 'disk', why: `${name} has boot.persistent, and needs a server with the age key` };
   if (options.standalone === 'keyless')
     return { gives: 'disk', why: `${name} tries the network first, and this server cannot know what its disk holds` };
   if (!isPersistent) return { gives: 'disk', why: `${name} is installed` };
