@@ -165,7 +165,7 @@ const netboot = buildCommand<ServeNetbootFlags, [string?], IchorContext>({
   docs: docsOf(
     'Netboot the machines of the file with proxyDHCP, TFTP and HTTP',
     'Your DHCP server keeps leasing addresses. Ichor tells BIOS and UEFI machines what to boot, by PXE or HTTP boot. They start Talos in memory and wait in maintenance mode for `ichor apply`. With --arm they fetch their configs and install.',
-    'It needs the age key, to ask the nodes whether they are installed. With --standalone it needs no key unless you pass --arm, and the firmware must try the disk first.',
+    'It needs the age key, to ask the nodes whether they are installed. With --standalone it needs no key unless you pass --arm, and the firmware should try the disk first.',
     'It listens on UDP 67, 69 and 4011 and TCP 8080, so it needs root, CAP_NET_BIND_SERVICE or systemd sockets (--recipe systemd). It logs each request with its answer.',
     'Type these while it runs:',
     '  machines                  show each machine’s boot progress',

@@ -110,7 +110,7 @@ export function renderNetbootSummary(summary: NetbootSummary): readonly string[]
 function describeStandalone({ standalone, unanswered = [] }: NetbootSummary): readonly string[] {
   if (standalone === undefined) return [];
   const order =
-    'Installed nodes are offered Talos too, so their firmware must try the disk first. Declare any other order with `power.netboot`.';
+    'Installed nodes are offered Talos too, so put the disk first in their firmware. Otherwise they may start the served version instead of the installed one.';
   if (unanswered.length === 0) return [order];
   return [
     order,
