@@ -155,8 +155,8 @@ export const SCENARIOS: readonly Scenario[] = [
   vmStateEncryption,
   vmRebuild,
   vmDestroy,
-  vmNetbootApart,
   vmNetboot,
+  vmNetbootApart,
   nextTalos,
   onboarding,
 

@@ -14,7 +14,8 @@ import { editVm, partitionsOn, runningImage, WITH_VM } from '../lab/vm.ts';
 export const vmNetbootApart: Scenario = {
   name: 'vm-netboot-apart',
   title: 'a boot server without keys or shared state brings a wiped machine back, and a power cut boots the disk',
-  on: WITH_VM,
+  // Takes over the machine of `vm-netboot`, which already has the network behind its disk.
+  on: { ...WITH_VM, talos: '1.13.9' },
   isRealOnly: true,
   makesFaults: true,
   minutes: 40,
