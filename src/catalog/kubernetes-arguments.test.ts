@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { gateRemovedIn } from './kubernetes-arguments.ts';
+import { argumentProblem, gateRemovedIn } from './kubernetes-arguments.ts';
 
 test.each([
   ['LoadBalancerIPMode', 'v1.34.4', undefined],
@@ -10,4 +10,17 @@ test.each([
   ['AllowServiceLBStatusOnNonLB', 'v1.34.4', undefined],
 ])('the feature gate %s is reported as removed only if Kubernetes %s lacks it', (gate, kubernetes, removedIn) => {
   expect(gateRemovedIn(gate, kubernetes)).toBe(removedIn);
+});
+
+test.each([
+  ['controllerManager', 'concurrent-service-syncs', 'v1.36.8', undefined],
+  ['controllerManager', 'concurrent-service-syncs', 'v1.37.3', 'Kubernetes 1.37 and later do not know it'],
+  ['kubelet', 'register-schedulable', 'v1.34.3', 'Kubernetes 1.34 and later do not know it'],
+  ['scheduler', 'tls-curve-preferences', 'v1.34.3', 'Kubernetes 1.34 does not know it yet'],
+  ['scheduler', 'tls-curve-preferences', 'v1.37.3', undefined],
+  ['apiServer', 'kubelet-port', 'v1.34.3', undefined],
+  ['scheduler', 'never-an-argument', 'v1.37.3', 'no such argument exists'],
+  ['scheduler', 'never-an-argument', 'v1.38.0', undefined],
+] as const)('the argument of the %s %s is judged for Kubernetes %s', (component, argument, kubernetes, why) => {
+  expect(argumentProblem(component, argument, kubernetes)?.why).toBe(why);
 });

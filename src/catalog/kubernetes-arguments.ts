@@ -2,7 +2,7 @@
  * Arguments and feature gates that keep a Kubernetes component from starting: reserved by Talos (the merge policies in
  * `control_plane_static_pod.go` and `kubelet_spec.go`), or removed from Kubernetes (its CHANGELOG files).
  */
-import { ARGUMENTS_READ_AT, KNOWN_ARGUMENTS } from './kubernetes-known-arguments.ts';
+import { ARGUMENTS_READ_AT, ARGUMENTS_SINCE, KNOWN_ARGUMENTS } from './kubernetes-known-arguments.ts';
 import { nearest, oneTypoAway } from './nearest.ts';
 import { isAtLeastMinor, minorOf } from './version.ts';
 
@@ -51,7 +51,7 @@ const RESERVED_BY_TALOS: Readonly<Record<KubernetesComponent, readonly string[]>
 export const REMOVED_ARGUMENTS: Readonly<Record<KubernetesComponent, Readonly<Record<string, readonly string[]>>>> = {
   kubelet: {
     '1.31': ['keep-terminated-pod-volumes', 'iptables-masquerade-bit', 'iptables-drop-bit'],
-    '1.34': ['cloud-config'],
+    '1.34': ['cloud-config', 'register-schedulable'],
     '1.35': ['pod-infra-container-image'],
     '1.37': [
       'application-metrics-count-limit',
@@ -74,7 +74,7 @@ export const REMOVED_ARGUMENTS: Readonly<Record<KubernetesComponent, Readonly<Re
       'storage-driver-buffer-duration',
     ],
   },
-  apiServer: { '1.33': ['cloud-config', 'cloud-provider'] },
+  apiServer: { '1.31': ['cloud-provider-gce-l7lb-src-cidrs'], '1.33': ['cloud-config', 'cloud-provider'] },
   controllerManager: {
     '1.31': [
       'volume-host-cidr-denylist',
@@ -82,6 +82,7 @@ export const REMOVED_ARGUMENTS: Readonly<Record<KubernetesComponent, Readonly<Re
       'horizontal-pod-autoscaler-upscale-delay',
       'horizontal-pod-autoscaler-downscale-delay',
     ],
+    '1.37': ['concurrent-service-syncs'],
   },
   scheduler: {},
 };
@@ -140,7 +141,12 @@ function unknownArgument(
   kubernetes: string,
 ): ArgumentProblem | undefined {
   const known = KNOWN_ARGUMENTS[component];
-  if (known.has(argument)) return undefined;
+  if (known.has(argument)) {
+    const since = ARGUMENTS_SINCE.get(argument);
+    return since === undefined || isAtLeastMinor(kubernetes, since)
+      ? undefined
+      : { why: `Kubernetes ${minorOf(kubernetes)} does not know it yet`, isCertain: true };
+  }
   const isRead = minorOf(kubernetes) === ARGUMENTS_READ_AT || !isAtLeastMinor(kubernetes, ARGUMENTS_READ_AT);
   const close = isRead ? nearest(argument, known) : oneTypoAway(argument, known);
   if (!isRead && close === undefined) return undefined;
