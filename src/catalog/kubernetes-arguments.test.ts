@@ -18,6 +18,7 @@ test.each([
   ['kubelet', 'register-schedulable', 'v1.34.3', 'Kubernetes 1.34 and later do not know it'],
   ['scheduler', 'tls-curve-preferences', 'v1.34.3', 'Kubernetes 1.34 does not know it yet'],
   ['scheduler', 'tls-curve-preferences', 'v1.37.3', undefined],
+  ['kubelet', 'max_pods', 'v1.37.3', undefined],
   ['apiServer', 'kubelet-port', 'v1.34.3', undefined],
   ['scheduler', 'never-an-argument', 'v1.37.3', 'no such argument exists'],
   ['scheduler', 'never-an-argument', 'v1.38.0', undefined],

@@ -127,12 +127,14 @@ export function argumentProblem(
   const certain = (why: string): ArgumentProblem => ({ why, isCertain: true });
   if (argument.startsWith('-')) return certain('write the name without dashes: Talos adds them');
   if (RESERVED_BY_TALOS[component].includes(argument)) return certain('Talos manages it and rejects overrides');
-  const gone = Object.entries(REMOVED_ARGUMENTS[component]).find(([, names]) => names.includes(argument));
+  // The components read an underscore as a dash.
+  const name = argument.replaceAll('_', '-');
+  const gone = Object.entries(REMOVED_ARGUMENTS[component]).find(([, names]) => names.includes(name));
   if (gone !== undefined)
     return isAtLeastMinor(kubernetes, gone[0])
       ? { ...certain(`Kubernetes ${gone[0]} and later do not know it`), isRemoval: true }
       : undefined;
-  return unknownArgument(component, argument, kubernetes);
+  return unknownArgument(component, name, kubernetes);
 }
 
 function unknownArgument(

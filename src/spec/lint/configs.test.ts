@@ -36,15 +36,12 @@ describe('Kubernetes component arguments', () => {
 
   test('an unknown argument is an error, or a warning if the Kubernetes version is newer than Ichor knows', async () => {
     const misspelt = 'patches:\n  - cluster: { apiServer: { extraArgs: { oidc-isuer-url: x } } }\n';
-    const older = [
-      ['v1.36.3', 'v1.34.1'],
-      ['v1.13.9', 'v1.13.9'],
-    ] as const;
+    const newer = await load(spoiled(['v1.36.3', 'v1.38.0'], ['v1.13.9', 'v1.15.0']) + misspelt);
 
-    expect(await lintWith(misspelt)).toMatchObject([
+    expect(newer.findings.filter(({ rule }) => rule === 'argument-refused')).toMatchObject([
       { severity: 'warning', message: expect.stringContaining('the closest is `oidc-issuer-url`') },
     ]);
-    expect(rules((await load(spoiled(...older) + misspelt)).findings)).toEqual(['error argument-refused']);
+    expect(rules(await lintWith(misspelt))).toEqual(['error argument-refused']);
   });
 
   test('valid arguments give no findings', async () => {
