@@ -1,5 +1,5 @@
 /** The guides in the order of a newcomer: first cluster, first repository, first volume, and a name and HTTPS. */
-import { appendFileSync, existsSync, readFileSync } from 'node:fs';
+import { appendFileSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { expect, onTestFinished } from 'vitest';
 import { parse, stringify } from 'yaml';
@@ -12,6 +12,7 @@ import { SITE } from '../cluster/site.ts';
 import { gatewayAndStorageImages } from '../controllers/images.ts';
 import type { Lab } from '../lab/lab.ts';
 import type { Scenario } from '../lab/scenario.ts';
+import { runStages } from '../lab/stages.ts';
 import { addLabSettings, APPLY, FILE, informWitness } from '../scenarios/first-repository.ts';
 import { serveGitOverSsh, type SshGit } from '../service/ssh-git.ts';
 import { awaitOutput, CURL, HELLO_URL, HOST, logState, push, shell, supplyCertificates } from './owner.ts';
@@ -34,19 +35,8 @@ export const firstMonth: Scenario = {
     onTestFinished(() => git.close());
     await lab.eventually(() => lab.real.output('ssh-keyscan', '-t', 'ed25519', SITE.gateway), 20_000);
 
-    // Each stage can be repeated after a failure, so `--attach` goes on with the first one that has not passed.
     const stages = { init, lateKey, volume, gateway, urls, reboot, copy, brokenManifest };
-    for (const [name, stage] of Object.entries(stages)) {
-      const hasPassed = existsSync(join(lab.folder, 'passed', name));
-      lab.log(`stage ${name}${hasPassed ? ' has passed in an earlier run' : ''}`);
-      if (hasPassed) continue;
-      await stage(lab, git).catch(async (reason: unknown) => {
-        lab.log(`stage ${name} failed: ${String(reason)}`);
-        await logState(lab);
-        throw reason;
-      });
-      lab.writeFile(`passed/${name}`, '');
-    }
+    await runStages(lab, stages, git, logState);
   },
 };
 
