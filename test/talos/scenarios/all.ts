@@ -60,6 +60,7 @@ import { singleBond } from './vm-bond.ts';
 import { longRun } from '../long-run/long-run.ts';
 import { limitedAccess } from './access.ts';
 import { firstMonth } from '../first-month/first-month.ts';
+import { argoCd } from '../argocd/argocd.ts';
 
 export const SCENARIOS: readonly Scenario[] = [
   bringUp,
@@ -141,6 +142,7 @@ export const SCENARIOS: readonly Scenario[] = [
   bootstrapChain,
   firstRepository,
   firstMonth,
+  argoCd,
 
   vmInstall,
   vmUpgrade,
@@ -198,7 +200,7 @@ export function scenariosNamed(words: readonly string[]): readonly Scenario[] {
     ['vm', onWorker.filter(({ on }) => on.vmFirmware === undefined)],
     ['firmware', onWorker.filter(({ on }) => on.vmFirmware !== undefined)],
     ['single', SCENARIOS.filter(({ on }) => on.controlPlanes === 0)],
-    ['controllers', SCENARIOS.filter(({ on }) => Boolean(on.hasControllers))],
+    ['controllers', SCENARIOS.filter(({ name, on }) => Boolean(on.hasControllers) && name !== argoCd.name)],
   ]);
   const names = words.flatMap((word) => groups.get(word)?.map(({ name }) => name) ?? word);
   const known = SCENARIOS.map(({ name }) => name);
