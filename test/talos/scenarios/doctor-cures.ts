@@ -4,7 +4,7 @@ import { DEAD_API_SERVICE, DEAD_WEBHOOK } from '../../support/broken-objects.ts'
 import { ADVICE, askDoctor, followAdvice, type DoctorFault } from '../lab/advice.ts';
 import type { Lab } from '../lab/lab.ts';
 import type { Scenario } from '../lab/scenario.ts';
-import { createRejectedWorkload, patch } from './doctor.ts';
+import { createRejectedWorkload, patchArguments } from './doctor.ts';
 import type { Cause } from '../../../src/health/diagnose.ts';
 
 export const OBJECT_FAULTS = {
@@ -39,13 +39,7 @@ export const doctorCures: Scenario = {
     // The simulator has no admission, and its kubelets request no certificates.
     if (!lab.isReal) return;
 
-    const kubelet = { extraArgs: { 'rotate-server-certificates': 'true' } };
-    const hasDocuments = !String(lab.file['talos']).startsWith('v1.13.');
-    await patch(
-      lab,
-      'w-1',
-      hasDocuments ? { apiVersion: 'v1alpha1', kind: 'KubeletConfig', ...kubelet } : { machine: { kubelet } },
-    );
+    await patchArguments(lab, 'w-1', 'kubelet', { 'rotate-server-certificates': 'true' });
     await expectCure(lab, 'serving-certificate-pending');
 
     await createRejectedWorkload(lab);

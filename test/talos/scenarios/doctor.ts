@@ -73,9 +73,8 @@ export const doctorSettings: Scenario = {
   on: { controlPlanes: 1, workers: 1 },
   isRealOnly: true,
   async run(lab) {
-    const kubelet = (extraArgs: object) => () => patch(lab, 'w-1', { machine: { kubelet: { extraArgs } } });
-    const plane = (part: string, extraArgs: object) => () =>
-      patch(lab, 'cp-1', { cluster: { [part]: { extraArgs } } }, part === 'etcd');
+    const kubelet = (extraArgs: object) => () => patchArguments(lab, 'w-1', 'kubelet', extraArgs);
+    const plane = (part: 'apiServer' | 'etcd', extraArgs: object) => () => patchArguments(lab, 'cp-1', part, extraArgs);
 
     await expectCause(lab, 'kubelet-bad-setting w-1', kubelet({ 'max-pods': 'many' }));
     await expectCause(lab, 'serving-certificate-pending w-1', kubelet({ 'rotate-server-certificates': 'true' }));
@@ -176,6 +175,27 @@ export function filter(lab: Lab, node: string, hook: string, rule: string): Undo
   const chain = `add table ip fault; add chain ip fault one { type filter hook ${hook} priority -300; }`;
   lab.real.inNetworkOf(node, 'nft', `${chain}; add rule ip fault one ${rule}`);
   return () => lab.real.inNetworkOf(node, 'nft', 'delete table ip fault');
+}
+
+/** From Talos 1.14 on, the kubelet and the API server have documents of their own. */
+export function patchArguments(
+  lab: Lab,
+  node: string,
+  part: 'kubelet' | 'apiServer' | 'etcd',
+  extraArgs: object,
+): Promise<Undo> {
+  if (part === 'etcd' || lab.file.talos.startsWith('v1.13.'))
+    return patch(
+      lab,
+      node,
+      { [part === 'kubelet' ? 'machine' : 'cluster']: { [part]: { extraArgs } } },
+      part === 'etcd',
+    );
+  return patch(lab, node, {
+    apiVersion: 'v1alpha1',
+    kind: part === 'kubelet' ? 'KubeletConfig' : 'KubeAPIServerConfig',
+    extraArgs,
+  });
 }
 
 export async function patch(lab: Lab, node: string, change: object, needsReboot = false): Promise<Undo> {
