@@ -2,7 +2,11 @@
 import type { RealCluster, Volume } from '../cluster/cluster.ts';
 import type { Shape } from '../cluster/site.ts';
 import type { TalosVersion } from '../cluster/versions.ts';
+import type { Command } from '../shared/run.ts';
+import type { Witness } from '../shared/witness.ts';
 import type { VmFault } from '../vm/downloads.ts';
+
+export type { Command, Witness };
 
 export interface Blueprint extends Shape {
   readonly talos: TalosVersion;
@@ -28,12 +32,6 @@ export interface Backend {
   /** Lets so much of the cluster's time pass. */
   wait(ms: number): Promise<void>;
   close(): Promise<void>;
-}
-
-export interface Command {
-  /** The exit code; null if it was killed. */
-  readonly ended: Promise<number | null>;
-  kill(signal: 'SIGINT' | 'SIGKILL'): void;
 }
 
 /** What a person does to a container. */
@@ -66,30 +64,4 @@ export interface Vm {
   replaceSystemDisk(): Promise<void>;
   /** Creates a file below /var, as a pod with a hostPath does. */
   createFile(path: string): Promise<void>;
-}
-
-export interface TalosResource {
-  readonly id: string;
-  readonly spec: unknown;
-}
-
-/** Asks the cluster without Ichor's judgement: on the real one through talosctl and kubectl. */
-export interface Witness {
-  /** `type` in full: `KubeletSpecs.kubernetes.talos.dev`. */
-  resources(node: string, namespace: string, type: string, mode?: 'maintenance'): Promise<readonly TalosResource[]>;
-  /** Names of the voting members, sorted. */
-  etcdVoters(node: string): Promise<readonly string[]>;
-  readFile(node: string, path: string): Promise<string>;
-  /** A path of the Kubernetes API, at the endpoint or at one control plane; undefined if there is no such object. */
-  get(path: string, node?: string): Promise<unknown>;
-  /** Reads the bundle again, where it does not use the files that `ichor talosconfig` and `ichor kubeconfig` write. */
-  renew?(): Promise<void>;
-  /** Grows etcd's file to about this size with data that is then out of date. */
-  bloatEtcd(bytes: number): Promise<void>;
-  /** Deletes the object at this path. */
-  remove(path: string): Promise<void>;
-  /** Runs a kubectl command. The simulator's witness knows only those of `simulated-kubectl.ts`. */
-  kubectl(...args: readonly string[]): Promise<unknown>;
-  /** Server-side apply. */
-  put(path: string, object: object): Promise<void>;
 }

@@ -1,11 +1,10 @@
 /** Questions to the witness that several scenarios have. */
 import { expect } from 'vitest';
+import { assertHealthy, COMPONENTS, jsonOf } from '../shared/facts.ts';
 import { at, isReady, listAt } from './fields.ts';
 import type { Lab } from './lab.ts';
 
-export { at, isReady, listAt };
-
-export const COMPONENTS = ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler'] as const;
+export { at, COMPONENTS, isReady, jsonOf, listAt };
 
 export function nodeObject({ witness }: Lab, node: string): Promise<unknown> {
   return witness.get(`/api/v1/nodes/${node}`);
@@ -37,21 +36,8 @@ export async function runningContainer(lab: Lab, node: string, component: string
   return at(made, 'spec', 'containers', 0);
 }
 
-/** The Nodes and etcd's voters are those of the file, each Node takes pods, and each API server is ready. */
-export async function expectHealthy(lab: Lab): Promise<void> {
-  const nodes = listAt(await lab.witness.get('/api/v1/nodes'), 'items').map((node) => ({
-    name: at(node, 'metadata', 'name'),
-    isReady: isReady(node),
-    isCordoned: at(node, 'spec', 'unschedulable') === true,
-    kubelet: at(node, 'status', 'nodeInfo', 'kubeletVersion'),
-  }));
-  expect(nodes).toEqual(
-    lab.nodes.map((name) => ({ name, isReady: true, isCordoned: false, kubelet: lab.file.kubernetes })),
-  );
-  for (const node of lab.controlPlanes) {
-    expect(await lab.witness.etcdVoters(node)).toEqual(lab.controlPlanes);
-    expect(await lab.witness.get('/readyz', node)).toBe('ok');
-  }
+export function expectHealthy({ witness, nodes, controlPlanes, file }: Lab): Promise<void> {
+  return assertHealthy(witness, { nodes, controlPlanes, kubernetes: file.kubernetes });
 }
 
 /** The nodes that run a ready DNS pod, sorted. */
@@ -67,9 +53,4 @@ export function configMapPath(name: string): string {
 
 export function configMap(name: string, value = 'written'): object {
   return { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name, namespace: 'default' }, data: { value } };
-}
-
-/** The document that a command has printed with `--output json`, after any warnings. */
-export function jsonOf({ text }: { readonly text: string }): ReturnType<typeof JSON.parse> {
-  return JSON.parse(text.slice(text.search(/^\{/m)));
 }

@@ -1,12 +1,12 @@
 /** Scenarios on the real cluster. */
-import { once } from 'node:events';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { createInterface } from 'node:readline';
 import { setTimeout as wait } from 'node:timers/promises';
 import { runningCluster, startCluster, type RealCluster } from '../cluster/cluster.ts';
 import { builtIchor } from '../cluster/folder.ts';
 import { addressOf, VM } from '../cluster/site.ts';
+import { commandOf } from '../shared/run.ts';
+import { programWitness } from '../shared/witness.ts';
 import type { Backend, Blueprint, Vm, Witness } from './backend.ts';
 
 export async function openRealBackend(blueprint: Blueprint): Promise<Backend> {
@@ -32,10 +32,7 @@ function backendOf(cluster: RealCluster, close: Backend['close']): Backend {
     witness: witnessOf(cluster),
     ichor(args, onLine, computer) {
       const state = computer === undefined ? [] : ['env', `XDG_STATE_HOME=${join(cluster.folder, computer)}`];
-      const child = cluster.spawn([...state, ...program, ...args]);
-      for (const input of [child.stdout, child.stderr])
-        if (input !== null) createInterface({ input }).on('line', onLine);
-      return { ended: once(child, 'close').then(([code]) => code), kill: (signal) => child.kill(signal) };
+      return commandOf(cluster.spawn([...state, ...program, ...args]), onLine);
     },
     wait: (ms) => wait(ms, undefined, { ref: false }),
     close,
@@ -80,49 +77,5 @@ function witnessOf(cluster: RealCluster): Witness {
     cluster.output('timeout', '30', 'talosctl', '-e', cluster.addressOf(node), '-n', cluster.addressOf(node), ...args);
   const kubectl = (...args: readonly string[]): Promise<string> =>
     cluster.output('kubectl', '--request-timeout=20s', ...args);
-  return {
-    async resources(node, namespace, type, mode) {
-      const access = mode === 'maintenance' ? ['--insecure'] : [];
-      const text = await talosctl(node, 'get', type, '--namespace', namespace, '--output', 'json', ...access);
-      const found: { metadata: { id: string }; spec: unknown }[] = JSON.parse(`[${text.replaceAll('\n}\n{', '},{')}]`);
-      return found.map(({ metadata, spec }) => ({ id: metadata.id, spec }));
-    },
-    async etcdVoters(node) {
-      const rows = (await talosctl(node, 'etcd', 'members')).trim().split('\n').slice(1);
-      return rows.flatMap((row) => /^\S+ +\S+ +(\S+) .* false$/.exec(row.trim())?.[1] ?? []).sort();
-    },
-    readFile: (node, path) => talosctl(node, 'read', path),
-    async get(path, node) {
-      const server = node === undefined ? [] : [`--server=https://${cluster.addressOf(node)}:6443`];
-      try {
-        const text = await kubectl(...server, 'get', '--raw', path);
-        return text.startsWith('{') ? JSON.parse(text) : text;
-      } catch (reason) {
-        if (String(reason).includes('(NotFound)')) return undefined;
-        throw reason;
-      }
-    },
-    async bloatEtcd(bytes) {
-      for (let count = 0; count * 9e5 < bytes; count += 1) {
-        const map = {
-          apiVersion: 'v1',
-          kind: 'ConfigMap',
-          metadata: { name: `bloat-${count}` },
-          data: { text: 'x'.repeat(9e5) },
-        };
-        writeFileSync(
-          join(cluster.folder, 'object.json'),
-          JSON.stringify({ ...map, metadata: { ...map.metadata, labels: { bloat: '' } } }),
-        );
-        await kubectl('create', '--filename', 'object.json');
-      }
-      await kubectl('delete', 'configmaps', '--selector', 'bloat', '--wait=false');
-    },
-    kubectl,
-    remove: async (path) => void (await kubectl('delete', '--raw', path)),
-    async put(_path, object) {
-      writeFileSync(join(cluster.folder, 'object.json'), JSON.stringify(object));
-      await kubectl('apply', '--server-side', '--filename', 'object.json');
-    },
-  };
+  return programWitness({ talosctl, kubectl, addressOf: (node) => cluster.addressOf(node), folder: cluster.folder });
 }

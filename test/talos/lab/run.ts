@@ -1,45 +1,9 @@
-/** One command of Ichor. Its events are read as a script would read them, and what it asks for by hand is done. */
-import type { RunEvent } from '../../../src/lifecycle/core/engine/event.ts';
+/** One command of Ichor in the lab, which does the manual steps itself. */
 import { machineOf } from '../cluster/site.ts';
-import type { Backend } from './backend.ts';
+import { followRun, type ManualTask, type Operator, type Run } from '../shared/run.ts';
+import type { Backend, Machines } from './backend.ts';
 
-export interface Outcome {
-  /** null: it was killed. */
-  readonly code: number | null;
-  /** All that it said, an event a line. */
-  readonly text: string;
-  readonly events: readonly RunEvent[];
-}
-
-export interface Run {
-  readonly ended: Promise<Outcome>;
-  /** Resolves with true at the first line that fits, or with false when the command ends without one. */
-  says(pattern: RegExp): Promise<boolean>;
-  /** So far. */
-  said(): string;
-  /** Ctrl-C, unless another signal is given. A command that has ended stays as it is. */
-  stop(signal?: 'SIGKILL'): Promise<Outcome>;
-}
-
-const WITH_EVENTS = [
-  'apply',
-  'remove',
-  'recover',
-  'restore',
-  'reboot',
-  'rollback',
-  'reset',
-  'shutdown',
-  'rebuild',
-  'destroy',
-  'rotate',
-];
-
-/** Whether the command changes something, and is asked for its events. */
-export function hasEvents(args: readonly string[]): boolean {
-  const isNodeDrill = args[0] === 'drill' && args[1] === 'node';
-  return (WITH_EVENTS.includes(args[0] ?? '') || isNodeDrill || args.includes('--clear')) && !args.includes('--output');
-}
+export { hasEvents, type Outcome, type Run } from '../shared/run.ts';
 
 export function startRun(
   backend: Backend,
@@ -47,52 +11,14 @@ export function startRun(
   log: (line: string) => void,
   computer?: string,
 ): Run {
-  log(`$ ichor ${args.join(' ')}`);
-  const lines: string[] = [];
-  const events: RunEvent[] = [];
-  const listeners = new Set<(line: string) => void>();
-  const chores: Promise<void>[] = [];
-  const take = (raw: string): void => {
-    const event: RunEvent | undefined = /^\{.*"runId"/.test(raw) ? JSON.parse(raw) : undefined;
-    if (event !== undefined) events.push(event);
-    if (event?.kind === 'step-progress' && event.manual !== undefined)
-      chores.push(doByHand(backend, machineOf(event.node ?? ''), event.manual).catch((reason) => abandon(reason)));
-    for (const line of event === undefined ? [raw] : linesOf(event)) {
-      lines.push(line);
-      log(line);
-      for (const listener of listeners) listener(line);
-    }
+  const operator: Operator = {
+    ichor: (words, onLine) => backend.ichor(words, onLine, computer),
+    doByHand: (node, task) => doByHand(backend.machines, machineOf(node), task),
   };
-  const abandon = (reason: unknown): void => {
-    take(`what was asked for by hand failed: ${String(reason)}`);
-    child.kill('SIGKILL');
-  };
-  const child = backend.ichor(hasEvents(args) ? [...args, '--output', 'json'] : args, take, computer);
-
-  const ended = child.ended.then(async (code): Promise<Outcome> => {
-    await Promise.all(chores);
-    log(`[exit ${code}]`);
-    return { code, text: lines.join('\n'), events };
-  });
-  return {
-    ended,
-    said: () => lines.join('\n'),
-    says: (pattern) =>
-      new Promise((resolve) => {
-        if (lines.some((line) => pattern.test(line))) resolve(true);
-        listeners.add((line) => pattern.test(line) && resolve(true));
-        void ended.then(() => resolve(false));
-      }),
-    stop(signal) {
-      child.kill(signal ?? 'SIGINT');
-      return ended;
-    },
-  };
+  return followRun(operator, args, log);
 }
 
-type ManualTask = NonNullable<Extract<RunEvent, { kind: 'step-progress' }>['manual']>;
-
-async function doByHand({ machines }: Backend, node: string, { action, wipe }: ManualTask): Promise<void> {
+export async function doByHand(machines: Machines, node: string, { action, wipe }: ManualTask): Promise<void> {
   if (wipe.length > 0)
     await machines.erase(
       node,
@@ -100,19 +26,4 @@ async function doByHand({ machines }: Backend, node: string, { action, wipe }: M
     );
   else await machines.stop(node);
   if (action === 'restart') await machines.start(node);
-}
-
-/** `cp-1 step-done: EVIDENCE` */
-function linesOf(event: RunEvent): readonly string[] {
-  if (event.kind === 'observed') return [];
-  if (event.kind === 'plan')
-    return [
-      `plan: ${event.plan.steps.map(({ id }) => id).join(', ')}`,
-      ...event.plan.findings.map(({ message }) => `finding: ${message}`),
-    ];
-  const fields = Object.entries(event.kind === 'condition' ? event.condition : event);
-  const words = fields.filter(
-    ([key, value]) => typeof value === 'string' && !['runId', 'node', 'step', 'kind'].includes(key),
-  );
-  return [`${event.node ?? 'cluster'} ${event.kind}: ${words.map(([, value]) => value).join(' | ')}`];
 }

@@ -19,7 +19,7 @@ import { loadSound } from '../../support/cluster-file.ts';
 import { createInProcessConnector } from '../../../src/talos-api/in-process.ts';
 import { addressOf, clusterFile, nodeNames, SITE, VM, vmKindOf } from '../cluster/site.ts';
 import type { Backend, Blueprint, Machines, Vm, Witness } from './backend.ts';
-import { createBusyClock, runOnSimulation } from './simulated-command.ts';
+import { createBusyClock, runOnSimulation, type Place } from './simulated-command.ts';
 import type { Latencies } from '../../../src/sim/latencies.ts';
 import { SimulatedSite } from './simulated-site.ts';
 import { kubectlRequest } from './simulated-kubectl.ts';
@@ -35,7 +35,7 @@ export function openScenarioBackend(blueprint: Blueprint): Promise<Backend> {
 export async function openSimulatedBackend(
   blueprint: Blueprint,
   latencies: Partial<Latencies> = {},
-): Promise<Backend & { readonly simulation: Simulation }> {
+): Promise<Backend & Pick<Place, 'simulation' | 'fetchImages'>> {
   const folder = mkdtempSync(join(tmpdir(), 'ichor-scenario-'));
   const options = { now: new Date(), random: systemRandom, serviceAccountKey: 'ecdsa-p256' } as const;
   const bundle = await generateBundle({ talos: `v${blueprint.talos}`, ...options });
@@ -84,6 +84,7 @@ export async function openSimulatedBackend(
   return {
     folder,
     simulation,
+    fetchImages: factories?.fetch,
     machines,
     site,
     witness: await renewableWitness(simulation, folder, site),
@@ -192,7 +193,7 @@ export async function witnessOf(
   return {
     async resources(node, namespace, type, mode) {
       const found = await ask(node, (session) => session.listResources({ namespace, type }), mode);
-      return found.map(({ metadata, spec }) => ({ id: metadata.id, spec }));
+      return found.map(({ metadata, spec }) => ({ id: metadata.id, created: String(metadata.createdMs), spec }));
     },
     async etcdVoters(node) {
       const members = await ask(node, (session) => session.etcdMemberList());
