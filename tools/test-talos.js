@@ -1,7 +1,18 @@
 // `npm run test:talos [-- [--talos VERSION] [--simulator | --attach] [--shuffle SEED] [--list] [NAME …]]`: the scenarios of test/talos/scenarios/ on a real Talos cluster.
+// With `--file`, the scenarios of test/talos/given/ on the machines of that file.
 import { spawnSync } from 'node:child_process';
+import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { ensurePackages, root } from './install.js';
+
+if (process.argv.some((word) => /^(?:--file(?:=|$)|-f$)/.test(word))) {
+  ensurePackages();
+  // In this process, so that it gets the signals.
+  process.argv.splice(2, 0, join(root, 'test/talos/given/main.ts'));
+  await import('./run.js');
+  await new Promise((resolve) => process.stdout.write('', resolve));
+  process.exit();
+}
 
 const options = {
   talos: { type: 'string' },

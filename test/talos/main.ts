@@ -6,6 +6,7 @@ import { runningCluster, startCluster, takeDown } from './cluster/cluster.ts';
 import { builtIchor } from './cluster/folder.ts';
 import { addressOf, FIRMWARES, nodeNames } from './cluster/site.ts';
 import { DEFAULT_TALOS, KUBERNETES_VERSIONS, parseTalosVersion } from './cluster/versions.ts';
+import { lendNodes } from './lab/lent-nodes.ts';
 
 const USAGE = `usage: npm run talos -- VERB
 
@@ -17,6 +18,7 @@ const USAGE = `usage: npm run talos -- VERB
   down                         end the cluster, and remove what a killed run left
   ichor | talosctl | kubectl … run it in the cluster's network and folder
   exec COMMAND …, shell        the same for any command, or a shell
+  given FLAG …                 \`npm run test:talos -- --file cluster.yaml FLAG …\` on the blank nodes, with its manual steps
   stop | kill NODE …           shut down, or cut the power
   erase NODE STATE|EPHEMERAL … cut the power, and empty /system/state or /var
   start | reboot | wipe NODE … [--talos VERSION]
@@ -29,6 +31,7 @@ async function main([verb = '', ...rest]: readonly string[]): Promise<number> {
   else if (['ichor', 'talosctl', 'kubectl'].includes(verb)) return runInside([verb, ...rest]);
   else if (verb === 'exec' && rest.length > 0) return runInside(rest);
   else if (verb === 'shell') return runInside([process.env['SHELL'] ?? 'sh']);
+  else if (verb === 'given') return lendNodes(runningCluster(), rest);
   else if (verb === 'erase') await erase(rest);
   else if (verb === 'start' || verb === 'stop' || verb === 'kill' || verb === 'reboot' || verb === 'wipe') {
     const { values, positionals } = parseArgs({

@@ -1,0 +1,209 @@
+/** The scenarios that need no lab, in their order. Each can be run again after it has stopped at any point. */
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { isContainer } from '../../../src/catalog/platforms.ts';
+import { assertHealthy, COMPONENTS, jsonOf } from '../shared/facts.ts';
+import { at, isReady } from '../shared/fields.ts';
+import type { Witness } from '../shared/witness.ts';
+import type { Progress, TestCluster } from './test-cluster.ts';
+
+export interface Stage {
+  readonly cluster: TestCluster;
+  readonly witness: Witness;
+  readonly upgrades: Readonly<Progress['versions']>;
+  /** The user's `--confirm` flags, and the `--at` flags of the blank nodes. */
+  readonly confirmFlags: readonly string[];
+  readonly atFlags: readonly string[];
+}
+
+export interface GivenScenario {
+  readonly name: string;
+  whySkipped?(stage: Stage): string | undefined;
+  /** Resolves with what was witnessed. `assertSettled` follows. */
+  run(stage: Stage): Promise<string>;
+}
+
+export const SCENARIOS: readonly GivenScenario[] = [
+  { name: 'bring-up', run: bringUp },
+  { name: 'changes', run: changeSettings },
+  {
+    name: 'talos-upgrade',
+    whySkipped({ cluster, upgrades }) {
+      if (cluster.upgradable.length === 0) return 'every node is a container or has its own installer';
+      return upgrades.talos === undefined ? 'no version was given with --upgrade-talos' : undefined;
+    },
+    run: upgradeTalos,
+  },
+  {
+    name: 'kubernetes-upgrade',
+    whySkipped: ({ upgrades }) =>
+      upgrades.kubernetes === undefined ? 'no version was given with --upgrade-kubernetes' : undefined,
+    run: upgradeKubernetes,
+  },
+  { name: 'reboot', run: reboot },
+  { name: 'backup', run: backUp },
+  { name: 'restore', run: restore },
+];
+
+const LABEL = 'example.org/tested';
+const SECRET = '/api/v1/namespaces/default/secrets/in-backup';
+
+/** The cluster is healthy, runs the file's versions, and has nothing left to do. */
+export async function assertSettled({ cluster, witness }: Stage): Promise<void> {
+  const { nodes, controlPlanes, kubernetes } = cluster;
+  await cluster.eventually(async () => {
+    await assertHealthy(witness, { nodes: nodes.map(({ name }) => name), controlPlanes, kubernetes });
+    for (const node of nodes) {
+      const release = await witness.readFile(node.name, '/etc/os-release');
+      assertIs(`Talos on ${node.name}`, /^VERSION_ID=(.+)$/m.exec(release)?.[1], cluster.talosOf(node));
+    }
+    const dns = await witness.get('/apis/apps/v1/namespaces/kube-system/deployments/coredns');
+    assert.ok(Number(at(dns, 'status', 'readyReplicas')) > 0, 'no pod of CoreDNS is ready');
+    await cluster.ichor(['plan']);
+  });
+}
+
+/** Workers join a running cluster, so a fault of the control planes costs no worker its disk. */
+async function bringUp(stage: Stage): Promise<string> {
+  const { nodes, controlPlanes } = stage.cluster;
+  if (nodes.length > controlPlanes.length) await apply(stage, ...stage.atFlags, '--node', controlPlanes.join(','));
+  await apply(stage, ...stage.atFlags);
+  return `every Node is Ready, and etcd's members are ${controlPlanes.join(', ')}`;
+}
+
+async function changeSettings(stage: Stage): Promise<string> {
+  const { cluster, witness } = stage;
+  const assertInEffect = async (isWanted: boolean): Promise<void> => {
+    for (const { name } of cluster.nodes) {
+      const node = await witness.get(`/api/v1/nodes/${name}`);
+      const sysctls = await witness.resources(name, 'runtime', 'KernelParamStatuses.runtime.talos.dev');
+      const sysctl = sysctls.find(({ id }) => id === 'proc.sys.net.ipv4.tcp_fin_timeout');
+      const effects = {
+        label: at(node, 'metadata', 'labels', LABEL) === 'ichor',
+        sysctl: at(sysctl?.spec, 'current') === '61',
+        'limit of pods': at(node, 'status', 'capacity', 'pods') === '123',
+      };
+      for (const [what, isSet] of Object.entries(effects))
+        assert.ok(isSet === isWanted, `${name} ${isSet ? 'still has' : 'lacks'} the new ${what}`);
+    }
+  };
+  const kubelet = { extraConfig: { maxPods: 123 } };
+  cluster.writeFile({
+    machine: { nodeLabels: { [LABEL]: 'ichor' }, sysctls: { 'net.ipv4.tcp_fin_timeout': '61' }, kubelet },
+  });
+  await apply(stage);
+  await cluster.eventually(() => assertInEffect(true));
+
+  cluster.writeFile();
+  await apply(stage);
+  await cluster.eventually(() => assertInEffect(false));
+  return "a label, a sysctl and the kubelet's limit of pods took effect on every node, and were removed again";
+}
+
+async function upgradeTalos(stage: Stage): Promise<string> {
+  const { nodes, upgradable } = stage.cluster;
+  await upgrade(stage, 'talos');
+  const left = nodes.filter((node) => !upgradable.includes(node));
+  return [
+    ...upgradable.map(({ name, talos }) => `${name} went from ${talos} to ${stage.upgrades.talos}`),
+    ...left.map(
+      (node) => `${node.name} was skipped, since it ${isContainer(node) ? 'is a container' : 'has its own installer'}`,
+    ),
+  ].join('; ');
+}
+
+async function upgradeKubernetes(stage: Stage): Promise<string> {
+  const { cluster, witness } = stage;
+  await upgrade(stage, 'kubernetes');
+  const tagOf = (pod: unknown): string | undefined =>
+    /:(v[^:@/]+)(?:@|$)/.exec(String(at(pod, 'spec', 'containers', 0, 'image')))?.[1];
+  await cluster.eventually(async () => {
+    for (const name of cluster.controlPlanes.flatMap((node) => COMPONENTS.map((part) => `${part}-${node}`))) {
+      const pod = await witness.get(`/api/v1/namespaces/kube-system/pods/${name}`);
+      assertIs(name, tagOf(pod), cluster.kubernetes);
+      assert.ok(isReady(pod), `${name} is not Ready`);
+    }
+    const proxy = await witness.get('/apis/apps/v1/namespaces/kube-system/daemonsets/kube-proxy');
+    assertIs('kube-proxy', tagOf(at(proxy, 'spec', 'template')), cluster.kubernetes);
+    assertIs(
+      'the number of updated kube-proxy pods',
+      at(proxy, 'status', 'updatedNumberScheduled'),
+      cluster.nodes.length,
+    );
+  });
+  return `the control plane, the kubelets and kube-proxy went from ${cluster.file.cluster.kubernetes} to ${cluster.kubernetes}`;
+}
+
+/** A machine shows more than a container, and a control plane more than a worker. */
+async function reboot({ cluster, witness }: Stage): Promise<string> {
+  const machines = cluster.nodes.filter((node) => !isContainer(node)).map(({ name }) => name);
+  const [chosen = ''] = [
+    ...machines.filter((name) => cluster.controlPlanes.includes(name)),
+    ...machines,
+    ...cluster.controlPlanes,
+  ];
+  // A container has the boot id of its host, but Talos creates its resources anew at each start.
+  const bootOf = async (name: string): Promise<string | undefined> =>
+    machines.includes(name)
+      ? witness.readFile(name, '/proc/sys/kernel/random/boot_id')
+      : (await witness.resources(name, 'runtime', 'Versions.runtime.talos.dev'))[0]?.created;
+  const boots = () => Promise.all(cluster.nodes.map(({ name }) => bootOf(name)));
+  const before = await boots();
+
+  await cluster.ichor(['reboot', chosen, '--yes', '--confirm', `reboot:${chosen}`]);
+
+  const after = await boots();
+  const rebooted = cluster.nodes.filter((_, index) => before[index] !== after[index]).map(({ name }) => name);
+  assertIs('the rebooted node', rebooted.join(', ') || 'none', chosen);
+  return `${chosen} has rebooted, and no other node has`;
+}
+
+async function backUp({ cluster, witness }: Stage): Promise<string> {
+  await putSecret(witness, 'before');
+  const { location } = jsonOf(await cluster.ichor(['backup', '--to', 'backups', '--output', 'json']));
+  await cluster.ichor(['backup', 'verify', location]);
+  assert.ok(
+    readFileSync(resolve(cluster.outside.folder, location), 'latin1').startsWith('age-encryption.org/v1\n'),
+    'the backup is not encrypted',
+  );
+  await putSecret(witness, 'after');
+  cluster.progress.backup = location;
+  return 'an encrypted file was written; the restore tests its content';
+}
+
+async function restore({ cluster, witness }: Stage): Promise<string> {
+  const consents = ['overwrite:etcd', ...cluster.controlPlanes.map((name) => `erase:${name}`)];
+  await cluster.ichor(['restore', cluster.progress.backup ?? '', '--yes', '--confirm', consents.join(',')]);
+  await cluster.eventually(async () => {
+    for (const node of cluster.controlPlanes)
+      assert.ok(
+        at(await witness.get(SECRET, node), 'data', 'value') === btoa('before'),
+        `${node} does not serve the Secret as it was at the backup`,
+      );
+  });
+  return 'a Secret that was changed after the backup has its earlier value on every control plane';
+}
+
+/** The target is saved first, so that a resumed run never asks for a downgrade. */
+async function upgrade(stage: Stage, part: 'talos' | 'kubernetes'): Promise<void> {
+  Object.assign(stage.cluster.progress.versions, { [part]: stage.upgrades[part] });
+  stage.cluster.saveProgress();
+  stage.cluster.writeFile();
+  await apply(stage);
+}
+
+/** The cluster is the run's own, so the run consents to its outages. */
+async function apply({ cluster, confirmFlags }: Stage, ...flags: readonly string[]): Promise<void> {
+  const reboots = cluster.controlPlanes.map((name) => `reboot:${name}`).join(',');
+  await cluster.ichor(['apply', '--yes', ...flags, '--confirm', reboots, ...confirmFlags]);
+}
+
+function putSecret(witness: Witness, value: string): Promise<void> {
+  const metadata = { name: 'in-backup', namespace: 'default' };
+  return witness.put(SECRET, { apiVersion: 'v1', kind: 'Secret', metadata, data: { value: btoa(value) } });
+}
+
+function assertIs(what: string, actual: unknown, expected: string | number): void {
+  assert.ok(actual === expected, `${what} is ${String(actual)}, and should be ${expected}`);
+}

@@ -1,0 +1,159 @@
+/** The cluster that a run makes, and its folder: its file, its own secrets, and how far the run has come. */
+import { appendFileSync, existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { fieldsOf, listField } from '../../../src/base/record.ts';
+import { readTextFileIfThere } from '../../../src/base/text-file.ts';
+import { isContainer } from '../../../src/catalog/platforms.ts';
+import type { ObservedDisk } from '../../../src/observe/facts/observation.ts';
+import { generateIdentity, recipientOf } from '../../../src/secrets/age.ts';
+import { controlPlanes, type NodeSpec } from '../../../src/spec/model.ts';
+import { at } from '../shared/fields.ts';
+import { followRun, type Operator, type Outcome } from '../shared/run.ts';
+import type { Witness } from '../shared/witness.ts';
+import { addressOf, renderFile, type TestFile } from './test-file.ts';
+
+/** All that a run uses of the outside. Ichor runs in `folder`, with its home there. */
+export interface Surroundings extends Operator {
+  readonly folder: string;
+  readonly signal: AbortSignal;
+  /** The commit and the system, for the report. */
+  readonly about: string;
+  /** The values of the file's `variables`. */
+  readonly secrets: readonly string[];
+  /** It has the credentials of the test cluster. */
+  witness(addressOf: (node: string) => string): Promise<Witness>;
+  /** Of a machine in maintenance mode. */
+  readDisks(address: string): Promise<readonly ObservedDisk[]>;
+  isInUse(address: string): Promise<boolean>;
+  now(): number;
+  wait(ms: number): Promise<void>;
+  say(line: string): void;
+}
+
+export interface Result {
+  readonly state: 'passed' | 'skipped' | 'failed' | 'interrupted';
+  /** What the witness saw, or the reason. */
+  readonly text: string;
+  readonly seconds?: number;
+}
+
+export interface Progress {
+  /** Each as `NAME=IP`. */
+  readonly nodes: readonly string[];
+  readonly results: Record<string, Result>;
+  /** These stay in the report, even if a later attempt passes. */
+  readonly failures: { readonly scenario: string; readonly text: string }[];
+  /** The targets of the upgrades that have begun. */
+  readonly versions: { talos?: string; kubernetes?: string };
+  readonly hardware: Record<string, string>;
+  backup?: string;
+}
+
+export const AGE_KEY = 'home/.config/sops/age/keys.txt';
+
+export class TestCluster {
+  readonly file: TestFile;
+  readonly outside: Surroundings;
+  readonly nodes: readonly NodeSpec[];
+  readonly controlPlanes: readonly string[];
+  /** The nodes to which Ichor can give another Talos. */
+  readonly upgradable: readonly NodeSpec[];
+  progress: Progress;
+  #recipient = '';
+  readonly #lastLines = new Map<string, string>();
+
+  constructor(file: TestFile, outside: Surroundings) {
+    this.file = file;
+    this.outside = outside;
+    this.nodes = file.cluster.nodes;
+    this.controlPlanes = controlPlanes(file.cluster).map(({ name }) => name);
+    this.upgradable = this.nodes.filter((node) => !isContainer(node) && node.image.installer === undefined);
+    const saved = readTextFileIfThere(this.path('progress.json'));
+    this.progress = saved === undefined ? this.noProgress() : JSON.parse(saved);
+  }
+
+  noProgress(): Progress {
+    const nodes = this.nodes.map((node) => `${node.name}=${addressOf(node)}`).sort();
+    return { nodes, results: {}, failures: [], versions: {}, hardware: {} };
+  }
+
+  saveProgress(): void {
+    writeFileSync(this.path('progress.new'), JSON.stringify(this.progress));
+    renameSync(this.path('progress.new'), this.path('progress.json'));
+  }
+
+  path(name: string): string {
+    return join(this.outside.folder, name);
+  }
+
+  get kubernetes(): string {
+    return this.progress.versions.kubernetes ?? this.file.cluster.kubernetes;
+  }
+
+  talosOf(node: NodeSpec): string {
+    return this.upgradable.includes(node) ? (this.progress.versions.talos ?? node.talos) : node.talos;
+  }
+
+  /** Keys that exist are never replaced: they may be the only way into the nodes. */
+  async prepareFolder(): Promise<void> {
+    mkdirSync(dirname(this.path(AGE_KEY)), { recursive: true, mode: 0o700 });
+    if (!existsSync(this.path(AGE_KEY)))
+      writeFileSync(this.path(AGE_KEY), (await generateIdentity()).identity, { mode: 0o600 });
+    this.#recipient = await recipientOf(readFileSync(this.path(AGE_KEY), 'utf8'));
+    this.writeFile();
+    if (!existsSync(this.path('secrets.yaml')))
+      await this.ichor(['secrets', 'generate', '--plaintext', '--talos-version', this.file.cluster.talos]);
+    await this.ichor(['talosconfig', '--to', 'talosconfig', '--replace']);
+    await this.ichor(['kubeconfig', '--to', 'kubeconfig', '--replace', '--control-planes']);
+  }
+
+  /** Writes cluster.yaml with the present versions, and with these patches for every node. */
+  writeFile(...patches: readonly object[]): void {
+    const { content } = this.file;
+    const nodes = this.nodes.map((node) => {
+      const entry = fieldsOf(at(content, 'nodes', node.name));
+      return [
+        node.name,
+        { ...entry, talos: this.talosOf(node), patches: [...listField(entry, 'patches'), ...patches] },
+      ];
+    });
+    const [talos] = controlPlanes(this.file.cluster).map((node) => this.talosOf(node));
+    const own = { talos, kubernetes: this.kubernetes, backup: { recipients: [this.#recipient] } };
+    writeFileSync(this.path('cluster.yaml'), renderFile({ ...content, ...own, nodes: Object.fromEntries(nodes) }));
+  }
+
+  /** Runs a command, which must end with one of these exit codes. */
+  async ichor(args: readonly string[], codes: readonly number[] = [0]): Promise<Outcome> {
+    const { signal } = this.outside;
+    signal.throwIfAborted();
+    const run = followRun(this.outside, args, (line) => this.#log(line));
+    const stop = (): void => void run.stop();
+    signal.addEventListener('abort', stop);
+    const outcome = await run.ended.finally(() => signal.removeEventListener('abort', stop));
+    if (outcome.code !== null && codes.includes(outcome.code)) return outcome;
+    const last = [...new Set(outcome.text.split('\n'))].slice(-40).join('\n');
+    throw new Error(`\`ichor ${args.join(' ')}\` ended with ${outcome.code ?? 'a signal'}\n${last}`);
+  }
+
+  /** Repeats a check for two minutes, since Kubernetes reports some changes late. */
+  async eventually(check: () => Promise<unknown>): Promise<void> {
+    const deadline = this.outside.now() + 120_000;
+    for (;;) {
+      try {
+        await check();
+        return;
+      } catch (reason) {
+        if (this.outside.signal.aborted || this.outside.now() > deadline) throw reason;
+      }
+      await this.outside.wait(10_000);
+    }
+  }
+
+  #log(line: string): void {
+    appendFileSync(this.path('transcript.log'), `${new Date(this.outside.now()).toISOString()} ${line}\n`);
+    const node = /^(\S+) step-(?:started|waiting|failed): /.exec(line)?.[1];
+    if (node === undefined || this.#lastLines.get(node) === line) return;
+    this.#lastLines.set(node, line);
+    this.outside.say(`  ${line}`);
+  }
+}
