@@ -13,10 +13,13 @@ import { failures } from './failures.ts';
 import { ask, awaitApplications, awaitSynced, diagnose, list, logState, operate, push } from './owner.ts';
 import { CHART_VERSIONS, COMPONENTS, publishArgoCd } from './programs.ts';
 import { firstFiles, RELEASE, selfManagedFiles, SETTINGS } from './repository.ts';
+import { askDoctor, followAdvice } from '../lab/advice.ts';
 
 const REBUILD = 'rebuild --yes --confirm destroy:lab,erase:cp-1,erase:w-1';
 const PAGE = '/api/v1/namespaces/default/services/greeter:8080/proxy/';
 const TRACKING = 'argocd.argoproj.io/tracking-id';
+/** Of the workloads that the chart makes for Git's release. */
+const PREFIX = `${RELEASE}-argocd`;
 const SECOND = /second Argo CD/i;
 
 export const argoCd: Scenario = {
@@ -34,8 +37,9 @@ export const argoCd: Scenario = {
   async run(lab) {
     await publishArgoCd(lab.folder);
     if (!existsSync(join(lab.folder, 'git.token'))) useValidToken(lab);
-    const stages = { install, takeOver, failures, newToken, drain, refusedRebuild, rebuild };
+    const stages = { install, secondArgoCd, takeOver, failures, newToken, drain, refusedRebuild, rebuild };
     await runStages(lab, stages, new GitRepository(join(lab.folder, 'git/addons')), logState);
+    lab.edit((file) => (file['gitops'] = { argocd: { ...SETTINGS, release: RELEASE, version: CHART_VERSIONS.inGit } }));
   },
 };
 
@@ -45,26 +49,26 @@ async function install(lab: Lab, git: GitRepository): Promise<void> {
 
   await operate(lab, 'apply --yes', 7);
 
-  await expectWorkloads(lab, RELEASE);
+  await expectWorkloads(lab, 'argocd');
   await awaitSynced(lab, git, ['greeter']);
   await expectServed(lab);
 }
 
-/** Git first installs the chart under another name, and then under the file's. */
-async function takeOver(lab: Lab, git: GitRepository): Promise<void> {
-  push(git, selfManagedFiles('other'));
-  await awaitApplications(lab, () => expectWorkloads(lab, RELEASE, 'other'));
-  // If this stage has run before, Git has marked Ichor's release.
-  const own = [
-    'deployments,statefulsets,services,serviceaccounts,clusterrolebindings',
-    `--selector=app.kubernetes.io/instance=${RELEASE}`,
-  ];
-  await lab.witness.kubectl('--namespace=argocd', 'annotate', ...own, `${TRACKING}-`);
+/** Git installs the chart under its own name, which the file does not give yet. */
+async function secondArgoCd(lab: Lab, git: GitRepository): Promise<void> {
+  push(git, selfManagedFiles());
+  await awaitApplications(lab, () => expectWorkloads(lab, 'argocd', PREFIX));
   await awaitSynced(lab, git);
 
   for (const command of ['status', 'doctor']) expect.soft(await ask(lab, command), command).toMatch(SECOND);
+}
 
-  push(git, selfManagedFiles());
+async function takeOver(lab: Lab, git: GitRepository): Promise<void> {
+  const cause = (await askDoctor(lab)).find(({ rule }) => rule === 'second-argocd');
+  // An earlier run of this stage may have followed the advice.
+  if (cause !== undefined) await followAdvice(lab, cause, {});
+  lab.edit((file) => (file['gitops'] = { argocd: { ...SETTINGS, release: RELEASE } }));
+
   await expectSelfManaged(lab, git);
 }
 
@@ -114,6 +118,7 @@ async function rebuild(lab: Lab, git: GitRepository): Promise<void> {
   expect(at(await namespace(), 'metadata', 'uid')).not.toBe(lab.readFile('old-uid'));
   lab.removeFiles('old-uid');
   await expectSelfManaged(lab, git);
+  expect.soft(await revisions(lab)).toEqual([`${RELEASE}.v1`]);
   await expectServed(lab);
 }
 
@@ -124,7 +129,7 @@ function useValidToken(lab: Lab): void {
 /** One Argo CD runs, at Git's version, and Ichor leaves it to Git. */
 async function expectSelfManaged(lab: Lab, git: GitRepository): Promise<void> {
   await awaitApplications(lab, async () => {
-    for (const workload of await expectWorkloads(lab, RELEASE))
+    for (const workload of await expectWorkloads(lab, PREFIX))
       expect(at(workload, 'metadata')).toMatchObject({
         labels: { 'helm.sh/chart': `argo-cd-${CHART_VERSIONS.inGit}` },
         annotations: { [TRACKING]: expect.stringMatching(/^argocd-lab:/) },
@@ -132,20 +137,19 @@ async function expectSelfManaged(lab: Lab, git: GitRepository): Promise<void> {
   });
   await awaitSynced(lab, git);
 
-  expect.soft(await revisions(lab)).toEqual([`${RELEASE}.v1`]);
   const status = await ask(lab, 'status --verbose');
   expect.soft(status).toMatch(new RegExp(`gitops ${CHART_VERSIONS.inGit}.{0,40}argocd-lab`));
   for (const text of [status, await diagnose(lab)]) {
     expect.soft(text).not.toMatch(SECOND);
     expect.soft(text).not.toContain('not in sync');
   }
-  expect.soft(await ask(lab, 'plan')).toContain('Nothing to do');
+  expect.soft(await ask(lab, 'plan')).toMatch(/not in effect: version .*No step is planned/);
 }
 
-/** Exactly the workloads of these releases exist, and they are ready. Returns them. */
-async function expectWorkloads(lab: Lab, ...releases: readonly string[]): Promise<readonly unknown[]> {
+/** Exactly the workloads with these prefixes exist, and they are ready. Returns them. */
+async function expectWorkloads(lab: Lab, ...prefixes: readonly string[]): Promise<readonly unknown[]> {
   const found = await list(lab, 'deployments,statefulsets');
-  const names = releases.flatMap((release) => [...COMPONENTS, 'redis'].map((name) => `${release}-argocd-${name}`));
+  const names = prefixes.flatMap((prefix) => [...COMPONENTS, 'redis'].map((name) => `${prefix}-${name}`));
   expect(Object.keys(found).toSorted()).toEqual(names.toSorted());
   for (const name of names) expect(at(found[name], 'status', 'readyReplicas'), name).toBe(1);
   return Object.values(found);

@@ -19,7 +19,6 @@ const VALUES = { global: { nodeSelector: { 'kubernetes.io/hostname': 'cp-1' } } 
 
 /** `gitops.argocd` of the cluster file. */
 export const SETTINGS: object = {
-  release: RELEASE,
   repository: CHARTS_URL,
   version: CHART_VERSIONS.inFile,
   values: VALUES,
@@ -44,12 +43,11 @@ export function firstFiles(): Files {
   };
 }
 
-/** Git also installs Argo CD. Only the right name prunes, so a wrong one never removes Ichor's release. */
-export function selfManagedFiles(releaseName: string = RELEASE): Files {
-  const helm = { releaseName, valuesObject: { ...VALUES, redisSecretInit: { enabled: false } } };
+/** Git also installs Argo CD. */
+export function selfManagedFiles(): Files {
+  const helm = { releaseName: RELEASE, valuesObject: { ...VALUES, redisSecretInit: { enabled: false } } };
   const sources = [{ repoURL: CHARTS_URL, chart: 'argo-cd', targetRevision: CHART_VERSIONS.inGit, helm }];
-  const spec = { sources, syncPolicy: syncPolicy(releaseName === RELEASE) };
-  return { ...firstFiles(), 'sets/argocd.yaml': applicationSet('argocd', 'argocd', spec) };
+  return { ...firstFiles(), 'sets/argocd.yaml': applicationSet('argocd', 'argocd', { sources }) };
 }
 
 /** Five independent faults. A valid number of `replicas` corrects the first. */
@@ -101,9 +99,9 @@ function applicationSet(name: string, namespace: string, spec: object): string {
   });
 }
 
-function syncPolicy(prune = true): object {
+function syncPolicy(): object {
   return {
-    automated: { selfHeal: true, ...(prune && { prune }) },
+    automated: { selfHeal: true, prune: true },
     syncOptions: ['ServerSideApply=true', 'CreateNamespace=true', 'PrunePropagationPolicy=background'],
     retry: { limit: -1, backoff: { duration: '1s', factor: 2, maxDuration: '10s' } },
   };
