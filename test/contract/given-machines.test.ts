@@ -4,6 +4,7 @@ import { dirname, join } from 'node:path';
 import { build } from 'esbuild';
 import { expect, onTestFinished, test } from 'vitest';
 import { parse, stringify } from 'yaml';
+import type { Survey } from '../../src/observe/discovery/survey.ts';
 import { parseBundle } from '../../src/secrets/bundle.ts';
 import { secretValuesOf } from '../../src/secrets/redact.ts';
 import type { DiskHolding, MachineDefinition } from '../../src/sim/definition.ts';
@@ -133,6 +134,22 @@ test('another machine, a used address and an upgrade to the same version are ref
   await expectRefusal(given, given.run(moving, using('10.0.4.50')), /would take as its address/);
   await given.run(moving, stoppingAt('changes'));
   expect(given.read('report.md')).toContain('| bring-up | passed |');
+});
+
+test('a machine is refused unless its own disks can be listed', async () => {
+  const given = await blankMachines(FILE);
+  const seen = await given.outside.survey('10.0.4.11');
+  const cases: readonly (readonly [Partial<Survey>, RegExp])[] = [
+    [{ identity: { macs: ['00:23:24:00:00:02'] } }, /at 10\.0\.4\.11 is not cp-1/],
+    [{ platform: 'container' }, /has the platform container/],
+    [{ disks: seen.disks.map((disk) => ({ ...disk, isUnread: true })) }, /has not read \/dev\//],
+  ];
+  for (const [change, reason] of cases)
+    await expectRefusal(given, given.run(CONFIRMED, { survey: async () => ({ ...seen, ...change }) }), reason);
+
+  const nodes = { 'cp-1': { role: 'controlplane', address: '10.0.4.11', platform: 'container' } };
+  writeFileSync(join(given.folder, 'cluster.yaml'), stringify({ ...FILE, nodes }));
+  await expectRefusal(given, given.run(CONFIRMED), /has the platform metal/);
 });
 
 test('the report of a failure has its cause, and no secret', async () => {

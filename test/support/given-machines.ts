@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
 import { stringify } from 'yaml';
 import { systemRandom } from '../../src/base/system.ts';
-import { readDisks } from '../../src/observe/facts/disks.ts';
+import { surveyMachine } from '../../src/observe/discovery/survey.ts';
 import { generateBundle, parseBundle, renderBundle } from '../../src/secrets/bundle.ts';
 import type { MachineDefinition } from '../../src/sim/definition.ts';
 import { machinesFor } from '../../src/sim/from-cluster.ts';
@@ -82,9 +82,9 @@ export async function handOver(site: Site, name = 'run'): Promise<Given> {
     },
     witness: async (addressOf) =>
       witnessOf(simulation, parseBundle(read('secrets.yaml')), (await testFile()).cluster.endpoint.host, addressOf),
-    readDisks(host) {
+    survey(host) {
       const session = connector.maintenance({ node: host, host, port: 50_000 });
-      return readDisks(session, {}).finally(() => session.close());
+      return surveyMachine(session, host, {}).finally(() => session.close());
     },
     isInUse: async (address) => machineAt(simulation, address) !== undefined,
     now: () => clock.now(),

@@ -6,6 +6,8 @@ import { describeDisk } from '../../../src/images/disks/disk.ts';
 import { confirmText, consentToken, type ConsentToken } from '../../../src/lifecycle/core/consent/consent.ts';
 import { barringFindings, type Plan } from '../../../src/lifecycle/core/plan/plan.ts';
 import { resolveInstallDisk } from '../../../src/lifecycle/volumes/index.ts';
+import type { Survey } from '../../../src/observe/discovery/survey.ts';
+import { compareIdentity } from '../../../src/observe/facts/identity.ts';
 import { configOf } from '../../../src/render/configured.ts';
 import type { NodeSpec } from '../../../src/spec/model.ts';
 import { at } from '../shared/fields.ts';
@@ -80,10 +82,13 @@ export async function refuseUsedAddresses(
 }
 
 /** Lists the disks, and refuses a machine on which Talos could write to another than the install disk. */
-export async function checkDisks({ file, outside }: TestCluster, { node, address, witness }: BlankNode): Promise<void> {
+export async function checkDisks(cluster: TestCluster, { node, address, witness }: BlankNode): Promise<void> {
+  const { file, outside } = cluster;
   outside.say(`${node.name} is in maintenance mode at ${address}${isContainer(node) ? ', in a container' : ''}`);
+  const survey = await cluster.eventually(async () => requireReadDisks(node, await outside.survey(address)));
+  refuseOtherMachine(node, survey);
   if (isContainer(node)) return;
-  const disks = await outside.readDisks(address);
+  const { disks } = survey;
   const documents = configOf(file.cluster, node)?.documents?.() ?? [];
   const chosen = resolveInstallDisk(documents.map((document) => stringify(document)).join('---\n'), disks);
   const target = chosen.kind === 'found' ? chosen.disk.devPath : undefined;
@@ -112,6 +117,31 @@ export async function checkDisks({ file, outside }: TestCluster, { node, address
         'Unplug that disk, or make it the install disk.',
       );
   }
+}
+
+/** Talos answers before it has read its disks, and an unread one may have Talos' partitions. A container sees its host's disks, and uses none. */
+function requireReadDisks({ name }: NodeSpec, survey: Survey): Survey {
+  const unread = survey.disks.find((disk) => disk.isUnread && !disk.cdrom && !disk.readonly && disk.sizeBytes > 0);
+  if (unread === undefined || survey.platform === 'container') return survey;
+  throw refusal(
+    `Talos has not read ${unread.devPath} of ${name}, so its contents are unknown`,
+    'Unplug or replace that disk.',
+  );
+}
+
+/** Otherwise Ichor could install on a machine whose disks were not listed: one that it finds at another address, or a supposed container. */
+function refuseOtherMachine(node: NodeSpec, { address, platform, identity }: Survey): void {
+  if (isContainer(node) !== (platform === 'container'))
+    throw refusal(
+      `Talos at ${address} has the platform ${platform}, but the file says ${node.platform} for ${node.name}`,
+      'Correct `platform` or the address.',
+    );
+  const verdict = compareIdentity(node, identity);
+  if (verdict.kind === 'other')
+    throw refusal(
+      `the machine at ${address} is not ${node.name}: ${verdict.why}`,
+      `Correct the file, or pass \`--at ${node.name}=IP\`.`,
+    );
 }
 
 /** Even a disk without known content may hold data, so every node needs `erase:NODE`, besides what the plan asks for. */

@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import { fieldsOf, listField } from '../../../src/base/record.ts';
 import { readTextFileIfThere } from '../../../src/base/text-file.ts';
 import { isContainer } from '../../../src/catalog/platforms.ts';
-import type { ObservedDisk } from '../../../src/observe/facts/observation.ts';
+import type { Survey } from '../../../src/observe/discovery/survey.ts';
 import { generateIdentity, recipientOf } from '../../../src/secrets/age.ts';
 import { controlPlanes, type NodeSpec } from '../../../src/spec/model.ts';
 import { at } from '../shared/fields.ts';
@@ -23,7 +23,7 @@ export interface Surroundings extends Operator {
   /** It has the credentials of the test cluster. */
   witness(addressOf: (node: string) => string): Promise<Witness>;
   /** Of a machine in maintenance mode. */
-  readDisks(address: string): Promise<readonly ObservedDisk[]>;
+  survey(address: string): Promise<Survey>;
   isInUse(address: string): Promise<boolean>;
   now(): number;
   wait(ms: number): Promise<void>;
@@ -135,17 +135,16 @@ export class TestCluster {
     throw new Error(`\`ichor ${args.join(' ')}\` ended with ${outcome.code ?? 'a signal'}\n${last}`);
   }
 
-  /** Repeats a check for two minutes, since Kubernetes reports some changes late. */
-  async eventually(check: () => Promise<unknown>): Promise<void> {
-    const deadline = this.outside.now() + 120_000;
+  /** Repeats a check for five minutes, since Kubernetes and slow machines report some changes late. */
+  async eventually<T>(check: () => Promise<T>): Promise<T> {
+    const deadline = this.outside.now() + 300_000;
     for (;;) {
       try {
-        await check();
-        return;
+        return await check();
       } catch (reason) {
         if (this.outside.signal.aborted || this.outside.now() > deadline) throw reason;
       }
-      await this.outside.wait(10_000);
+      await this.outside.wait(15_000);
     }
   }
 

@@ -6,7 +6,7 @@ import { promisify } from 'node:util';
 import { realEnvironment } from '../../../src/app/environment/environment.ts';
 import { isAddressInUse } from '../../../src/app/onboarding/find-machines.ts';
 import { IchorError } from '../../../src/base/errors.ts';
-import { readDisks } from '../../../src/observe/facts/disks.ts';
+import { surveyMachine } from '../../../src/observe/discovery/survey.ts';
 import { createRedactor } from '../../../src/secrets/redact.ts';
 import { createSecretResolver } from '../../../src/secrets/reference.ts';
 import { createSystemSources } from '../../../src/secrets/system-sources.ts';
@@ -78,9 +78,9 @@ export async function thisComputer(
         addressOf,
         folder,
       }),
-    readDisks(host) {
+    survey(host) {
       const session = createTalosConnector(environment).maintenance({ node: host, host, port: 50_000 });
-      return readDisks(session, { signal }).finally(() => session.close());
+      return surveyMachine(session, host, { signal }).finally(() => session.close());
     },
     isInUse: (address) => isAddressInUse(environment, address, signal),
     now: () => Date.now(),
