@@ -152,6 +152,15 @@ test('a machine is refused unless its own disks can be listed', async () => {
   await expectRefusal(given, given.run(CONFIRMED), /has the platform metal/);
 });
 
+test('a continued run takes no new VIP', async () => {
+  const given = await blankMachines(FILE);
+  await given.run(CONFIRMED, stoppingAt('bring-up'));
+  const moved = { endpoint: 'https://10.0.4.101:6443', network: { ...FILE.network, vip: '10.0.4.101' } };
+  writeFileSync(join(given.folder, 'cluster.yaml'), stringify({ ...FILE, ...moved }));
+
+  await expectRefusal(given, given.run(CONFIRMED), /other nodes or addresses/);
+});
+
 test('the report of a failure has its cause, and no secret', async () => {
   const auth = { username: 'me', password: 'inline-4711-word' };
   const given = await blankMachines({

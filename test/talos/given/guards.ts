@@ -13,7 +13,7 @@ import type { NodeSpec } from '../../../src/spec/model.ts';
 import { at } from '../shared/fields.ts';
 import type { Witness } from '../shared/witness.ts';
 import type { TestCluster } from './test-cluster.ts';
-import { addressOf } from './test-file.ts';
+import { addressOf, claimedAddresses, withoutPrefix } from './test-file.ts';
 
 export interface BlankNode {
   readonly node: NodeSpec;
@@ -24,11 +24,12 @@ export interface BlankNode {
 
 const STATUS = ['runtime', 'MachineStatuses.runtime.talos.dev'] as const;
 
+/** Only blank nodes have their addresses checked, so a continued run may not take new ones. */
 export function refuseOtherRun(cluster: TestCluster): void {
   const earlier = cluster.progress.nodes.join(', ');
   if (earlier !== cluster.noProgress().nodes.join(', '))
     throw refusal(
-      `${cluster.outside.folder} belongs to a run on other nodes: ${earlier}`,
+      `${cluster.outside.folder} belongs to a run on other nodes or addresses: ${earlier}`,
       'Give the cluster another `name`, or wipe those nodes and then delete that folder.',
     );
 }
@@ -69,11 +70,11 @@ export async function refuseUsedAddresses(
   { node, address, witness }: BlankNode,
   checksVips: boolean,
 ): Promise<void> {
-  const { links = [], vips = [] } = configOf(cluster.file.cluster, node) ?? {};
+  const { vips = [] } = configOf(cluster.file.cluster, node) ?? {};
   const statuses = await witness.resources(node.name, 'network', 'AddressStatuses.net.talos.dev', 'maintenance');
   const held = new Set([address, ...statuses.map(({ spec }) => withoutPrefix(String(at(spec, 'address'))))]);
-  const wanted = [addressOf(node), ...links.flatMap(({ addresses }) => addresses), ...(checksVips ? vips : [])];
-  for (const ip of new Set(wanted.map(withoutPrefix)))
+  const wanted = claimedAddresses(cluster.file.cluster, node).filter((ip) => checksVips || !vips.includes(ip));
+  for (const ip of wanted)
     if (!held.has(ip) && (await cluster.outside.isInUse(ip)))
       throw refusal(
         `a host answers at ${ip}, which ${node.name} would take as ${vips.includes(ip) ? 'the VIP' : 'its address'}`,
@@ -163,10 +164,6 @@ export function requireConsents(plan: Plan, blank: readonly BlankNode[], given: 
       `the run needs your consent:${missing.join('')}`,
       `Run it again with ${confirmText([...losses.keys()])}.`,
     );
-}
-
-function withoutPrefix(address: string): string {
-  return address.replace(/\/\d+$/, '');
 }
 
 function refusal(message: string, hint: string): IchorError {

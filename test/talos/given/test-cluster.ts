@@ -10,7 +10,7 @@ import { controlPlanes, type NodeSpec } from '../../../src/spec/model.ts';
 import { at } from '../shared/fields.ts';
 import { followRun, type Operator, type Outcome } from '../shared/run.ts';
 import type { Witness } from '../shared/witness.ts';
-import { addressOf, renderFile, type TestFile } from './test-file.ts';
+import { claimedAddresses, renderFile, type TestFile } from './test-file.ts';
 
 /** All that a run uses of the outside. Ichor runs in `folder`, with its home there. */
 export interface Surroundings extends Operator {
@@ -38,7 +38,7 @@ export interface Result {
 }
 
 export interface Progress {
-  /** Each as `NAME=IP`. */
+  /** Each as `NAME=IP+IP`, with all addresses that it takes. */
   readonly nodes: readonly string[];
   readonly results: Record<string, Result>;
   /** These stay in the report, even if a later attempt passes. */
@@ -73,7 +73,7 @@ export class TestCluster {
   }
 
   noProgress(): Progress {
-    const nodes = this.nodes.map((node) => `${node.name}=${addressOf(node)}`).sort();
+    const nodes = this.nodes.map((node) => `${node.name}=${claimedAddresses(this.file.cluster, node).join('+')}`).sort();
     return { nodes, results: {}, failures: [], versions: {}, hardware: {} };
   }
 

@@ -69,6 +69,17 @@ export function addressOf(node: NodeSpec): string {
   );
 }
 
+/** Every address that the node takes, including its VIPs. */
+export function claimedAddresses(cluster: Cluster, node: NodeSpec): readonly string[] {
+  const { links = [], vips = [] } = configOf(cluster, node) ?? {};
+  const all = [addressOf(node), ...links.flatMap(({ addresses }) => addresses), ...vips];
+  return [...new Set(all.map(withoutPrefix))];
+}
+
+export function withoutPrefix(address: string): string {
+  return address.replace(/\/\d+$/, '');
+}
+
 function entryOf(node: NodeSpec, written: Fields, leftOut: Set<string>): Fields {
   const patches = node.patches.flatMap(({ text }) => keptPatches(text, leftOut));
   const outside = /\b(wireguard|hcloud|equinixMetal)["']?:/.exec(
