@@ -19,7 +19,7 @@ async function main(signal: AbortSignal): Promise<number> {
   const { path, request } = readArguments();
   const file = await readTestFile(path);
   const root = fileURLToPath(new URL('../../..', import.meta.url));
-  const folder = join(root, 'tmp/given', encodeURIComponent(file.cluster.name));
+  const folder = resolve(root, process.env['ICHOR_GIVEN_RUNS'] ?? 'tmp/given', encodeURIComponent(file.cluster.name));
   mkdirSync(folder, { recursive: true, mode: 0o700 });
   if (realpathSync(path).startsWith(realpathSync(folder) + sep))
     throw new IchorError('refused', `${path} is in the folder that the run writes`, {

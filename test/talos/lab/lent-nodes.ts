@@ -9,15 +9,19 @@ import { parseManualStep } from '../given/manual-steps.ts';
 import { commandOf } from '../shared/run.ts';
 import { doByHand } from './run.ts';
 
+/** Not tmp/given, which may have the only keys of a contributor's own cluster of the same name. */
+const RUNS = 'tmp/lent';
+
 /** Resolves with the run's exit code. Afterwards the lab's commands and scenarios work on the cluster that the run has made. */
 export async function lendNodes(cluster: RealCluster, flags: readonly string[]): Promise<number> {
   // A resumed run needs the file with its first versions.
-  const [given, made] = [join(cluster.folder, 'given.yaml'), resolve('tmp/given/lab')];
+  const [given, made] = [join(cluster.folder, 'given.yaml'), resolve(RUNS, 'lab')];
   if (!existsSync(given)) {
     rmSync(made, { recursive: true, force: true });
     copyFileSync(join(cluster.folder, 'cluster.yaml'), given);
   }
-  const program = ['env', `ICHOR_E2E_CLI=${builtIchor()}`, process.execPath, resolve('tools/test-talos.js')];
+  const variables = [`ICHOR_E2E_CLI=${builtIchor()}`, `ICHOR_GIVEN_RUNS=${RUNS}`];
+  const program = ['env', ...variables, process.execPath, resolve('tools/test-talos.js')];
   const chores: Promise<void>[] = [];
   const run = commandOf(cluster.spawn([...program, '--file', given, ...flags]), (line) => {
     process.stdout.write(`${line}\n`);
