@@ -47,6 +47,7 @@ test("the lab's container and machine pass every scenario, and the lab can use t
   expect(await given.run({ confirm: ['erase:cp-1', 'vm-1'], upgrades }), given.said.join('\n')).toBe(0);
 
   expect(given.read('report.md')).toMatch(/^7 passed\.[^]*cp-1 was skipped, since it is a container/m);
+  expect(given.read('report.md')).toContain('last pod probe: pod traffic, Services and DNS work on');
   // From the medium, and for the install, the upgrade, the reboot and the restore.
   expect(lab.vm.boots()).toBe(5);
   expect(usersFiles()).toEqual(before);
@@ -93,7 +94,8 @@ test('each scenario fails if Ichor only says that it has done the work', async (
     expect(await given.run(request, { ichor })).toBe(3);
     expect(given.read('report.md')).toContain(`| ${name} | failed |`);
   }
-  expect(await given.run(), given.said.join('\n')).toBe(0);
+  expect(await given.run({}, { about: 'Another commit' }), given.said.join('\n')).toBe(0);
+  expect(given.read('report.md').match(/in an earlier run: Simulated/g)).toHaveLength(6);
   expect(given.read('report.md')).toMatch(/^7 passed\.[^]*A failed attempt of reboot/m);
 });
 
@@ -159,6 +161,17 @@ test('a continued run takes no new VIP', async () => {
   writeFileSync(join(given.folder, 'cluster.yaml'), stringify({ ...FILE, ...moved }));
 
   await expectRefusal(given, given.run(CONFIRMED), /other nodes or addresses/);
+});
+
+test('a Node that was Ready only in another boot does not pass', async () => {
+  const given = await blankMachines(FILE);
+  const witness: Surroundings['witness'] = async (addressOf) => {
+    const real = await given.outside.witness(addressOf);
+    return { ...real, readFile: async (node, path) => (path.endsWith('boot_id') ? 'new' : real.readFile(node, path)) };
+  };
+
+  expect(await given.run(CONFIRMED, { witness })).toBe(3);
+  expect(given.read('report.md')).toContain('has not reported Ready since the last boot');
 });
 
 test('the report of a failure has its cause, and no secret', async () => {

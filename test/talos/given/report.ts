@@ -1,4 +1,4 @@
-/** The report for an issue. It quotes no file and no config, and its only free text is that of failures. */
+/** The report for an issue. It quotes no file and no config, and its only free text is that of failures and of the pod probe. */
 import { readFileSync } from 'node:fs';
 import { mayContainSecrets, replaceQuotedSecrets } from '../../../src/base/secret-guesses.ts';
 import { isContainer } from '../../../src/catalog/platforms.ts';
@@ -16,9 +16,10 @@ export function renderReport({ file, nodes, progress, outside }: TestCluster): s
     const {
       state = 'not run',
       seconds = '',
+      about = outside.about,
       text = 'an earlier scenario has not passed',
     } = progress.results[name] ?? {};
-    return [name, state, seconds, text];
+    return [name, state, seconds, about === outside.about ? text : `${text} (in an earlier run: ${about})`];
   });
   const machines = nodes.map(({ name, role, talos, platform }) => [
     name,
@@ -31,6 +32,7 @@ export function renderReport({ file, nodes, progress, outside }: TestCluster): s
     '# Ichor on given machines',
     `${summaryOf(progress)}. ${outside.about}.`,
     table(['Scenario', 'Result', 'Seconds', 'Evidence or reason'], results),
+    `These results do not include pod traffic. Ichor's last pod probe: ${progress.probe ?? 'none has run'}.`,
     `The cluster started with Kubernetes ${file.cluster.kubernetes} on these nodes:`,
     table(['Node', 'Role', 'Talos', 'Platform', 'Machine'], machines),
     `Settings of the file that were not tested: ${file.leftOut.join(', ') || 'none'}.`,

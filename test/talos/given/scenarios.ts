@@ -46,6 +46,7 @@ export const SCENARIOS: readonly GivenScenario[] = [
   { name: 'restore', run: restore },
 ];
 
+const BOOT_ID = '/proc/sys/kernel/random/boot_id';
 const LABEL = 'example.org/tested';
 const SECRET = '/api/v1/namespaces/default/secrets/in-backup';
 
@@ -57,11 +58,22 @@ export async function assertSettled({ cluster, witness }: Stage): Promise<void> 
     for (const node of nodes) {
       const release = await witness.readFile(node.name, '/etc/os-release');
       assertIs(`Talos on ${node.name}`, /^VERSION_ID=(.+)$/m.exec(release)?.[1], cluster.talosOf(node));
+      if (!isContainer(node)) await assertReported(witness, node.name);
     }
     const dns = await witness.get('/apis/apps/v1/namespaces/kube-system/deployments/coredns');
     assert.ok(Number(at(dns, 'status', 'readyReplicas')) > 0, 'no pod of CoreDNS is ready');
     await cluster.ichor(['plan']);
   });
+}
+
+/** After a reboot or a restore, a Node is Ready for a while even if its kubelet never comes back. */
+async function assertReported(witness: Witness, name: string): Promise<void> {
+  const node = await witness.get(`/api/v1/nodes/${name}`);
+  const boot = (await witness.readFile(name, BOOT_ID)).trim();
+  assert.ok(
+    isReady(node) && at(node, 'status', 'nodeInfo', 'bootID') === boot,
+    `the kubelet of ${name} has not reported Ready since the last boot`,
+  );
 }
 
 /** Workers join a running cluster, so a fault of the control planes costs no worker its disk. */
@@ -146,7 +158,7 @@ async function reboot({ cluster, witness }: Stage): Promise<string> {
   // A container has the boot id of its host, but Talos creates its resources anew at each start.
   const bootOf = async (name: string): Promise<string | undefined> =>
     machines.includes(name)
-      ? witness.readFile(name, '/proc/sys/kernel/random/boot_id')
+      ? witness.readFile(name, BOOT_ID)
       : (await witness.resources(name, 'runtime', 'Versions.runtime.talos.dev'))[0]?.created;
   const boots = () => Promise.all(cluster.nodes.map(({ name }) => bootOf(name)));
   const before = await boots();

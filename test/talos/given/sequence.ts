@@ -103,6 +103,7 @@ async function attempt(scenario: GivenScenario, stage: Stage): Promise<boolean> 
   const { outside, progress } = cluster;
   const record = (result: Result, said = `${result.state}: ${result.text}`): void => {
     progress.results[name] = result;
+    if (cluster.lastProbe !== undefined) progress.probe = withoutSecrets(cluster, cluster.lastProbe);
     cluster.saveProgress();
     writeFileSync(cluster.path('report.md'), renderReport(cluster));
     outside.say(`${name}: ${said}`);
@@ -115,7 +116,7 @@ async function attempt(scenario: GivenScenario, stage: Stage): Promise<boolean> 
     try {
       const text = await scenario.run(stage);
       await assertSettled(stage);
-      record({ state: 'passed', text, seconds: Math.round((outside.now() - start) / 1000) });
+      record({ state: 'passed', text, seconds: Math.round((outside.now() - start) / 1000), about: outside.about });
     } catch (reason) {
       if (outside.signal.aborted) return false;
       const text = withoutSecrets(cluster, messageOf(reason));

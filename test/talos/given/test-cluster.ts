@@ -35,6 +35,8 @@ export interface Result {
   /** What the witness saw, or the reason. */
   readonly text: string;
   readonly seconds?: number;
+  /** The commit and the system with which it passed. */
+  readonly about?: string;
 }
 
 export interface Progress {
@@ -47,6 +49,8 @@ export interface Progress {
   readonly versions: { talos?: string; kubernetes?: string };
   readonly hardware: Record<string, string>;
   backup?: string;
+  /** What Ichor's last pod probe said. A command succeeds even if the probe cannot run, or has always failed. */
+  probe?: string;
 }
 
 export const AGE_KEY = 'home/.config/sops/age/keys.txt';
@@ -59,6 +63,8 @@ export class TestCluster {
   /** The nodes to which Ichor can give another Talos. */
   readonly upgradable: readonly NodeSpec[];
   progress: Progress;
+  /** Like `progress.probe`, but only of this run, and not yet redacted. */
+  lastProbe: string | undefined;
   #recipient = '';
   readonly #lastLines = new Map<string, string>();
 
@@ -73,7 +79,9 @@ export class TestCluster {
   }
 
   noProgress(): Progress {
-    const nodes = this.nodes.map((node) => `${node.name}=${claimedAddresses(this.file.cluster, node).join('+')}`).sort();
+    const nodes = this.nodes
+      .map((node) => `${node.name}=${claimedAddresses(this.file.cluster, node).join('+')}`)
+      .sort();
     return { nodes, results: {}, failures: [], versions: {}, hardware: {} };
   }
 
@@ -130,6 +138,8 @@ export class TestCluster {
     const stop = (): void => void run.stop();
     signal.addEventListener('abort', stop);
     const outcome = await run.ended.finally(() => signal.removeEventListener('abort', stop));
+    for (const event of outcome.events)
+      if (event.kind === 'step-done' && event.step === 'probe-pods/after') this.lastProbe = event.evidence;
     if (outcome.code !== null && codes.includes(outcome.code)) return outcome;
     const last = [...new Set(outcome.text.split('\n'))].slice(-40).join('\n');
     throw new Error(`\`ichor ${args.join(' ')}\` ended with ${outcome.code ?? 'a signal'}\n${last}`);
