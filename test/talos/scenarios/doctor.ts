@@ -10,6 +10,7 @@ import type { Lab } from '../lab/lab.ts';
 import type { Scenario } from '../lab/scenario.ts';
 import { ADVICE, followAdvice, type DoctorFault } from '../lab/advice.ts';
 import type { Cause } from '../../../src/health/diagnose.ts';
+import { runStages } from '../lab/stages.ts';
 
 export type Undo = () => unknown;
 
@@ -76,17 +77,26 @@ export const doctorSettings: Scenario = {
     const kubelet = (extraArgs: object) => () => patchArguments(lab, 'w-1', 'kubelet', extraArgs);
     const plane = (part: 'apiServer' | 'etcd', extraArgs: object) => () => patchArguments(lab, 'cp-1', part, extraArgs);
 
-    await expectCause(lab, 'kubelet-bad-setting w-1', kubelet({ 'max-pods': 'many' }));
-    await expectCause(lab, 'serving-certificate-pending w-1', kubelet({ 'rotate-server-certificates': 'true' }));
-    await expectCause(lab, 'control-plane-bad-argument cp-1', plane('apiServer', { 'no-such-flag': 'true' }));
-    await expectCause(lab, 'etcd-bad-argument cp-1', plane('etcd', { 'no-such-flag': 'true' }));
-    await expectCause(lab, 'etcd-full', async () => {
-      const restoreQuota = await plane('etcd', { 'quota-backend-bytes': '100000' })();
-      return async () => [await restoreQuota(), await lab.eventually(() => talosctl(lab, 'cp-1', 'etcd', 'status'))];
-    });
-    const remove = await createRejectedWorkload(lab);
-    await expectCause(lab, 'pod-security', async () => undefined);
-    await remove();
+    const stages = {
+      kubeletArgument: () => expectCause(lab, 'kubelet-bad-setting w-1', kubelet({ 'max-pods': 'many' })),
+      servingCertificate: () =>
+        expectCause(lab, 'serving-certificate-pending w-1', kubelet({ 'rotate-server-certificates': 'true' })),
+      apiServerArgument: () =>
+        expectCause(lab, 'control-plane-bad-argument cp-1', plane('apiServer', { 'no-such-flag': 'true' })),
+      etcdArgument: () => expectCause(lab, 'etcd-bad-argument cp-1', plane('etcd', { 'no-such-flag': 'true' })),
+      async etcdQuota() {
+        await plane('etcd', { 'quota-backend-bytes': '100000' })();
+        // The quota is a hand edit, so the advice is to undo it.
+        await followAdvice(lab, await expectFirst(lab, 'etcd-full', 'etcd-full'), ADVICE['etcd-bad-argument']);
+        await expectFirst(lab, 'after-etcd-full', undefined);
+      },
+      async rejectedPod() {
+        const remove = await createRejectedWorkload(lab);
+        await expectCause(lab, 'pod-security', async () => undefined);
+        await remove();
+      },
+    };
+    await runStages(lab, stages, undefined, async () => {});
   },
 };
 
