@@ -90,6 +90,11 @@ export async function followAdvice(
   }
 }
 
+/** A late CNI or a drain may leave all DNS pods on one node. That warning is true, and lasts until its advice is followed. */
+export async function spreadDnsIfAdvised(lab: Lab, first: Cause | undefined): Promise<void> {
+  if (first?.rule === 'dns-on-one-node') await followAdvice(lab, first, {});
+}
+
 /** The command and `status` must both report that the cluster is not healthy until `followUp` has run. */
 export async function runWithFollowUp(lab: Lab, command: string, followUp: string): Promise<void> {
   for (const words of [command, 'status'])

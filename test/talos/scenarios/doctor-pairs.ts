@@ -2,7 +2,7 @@
 import { expect } from 'vitest';
 import type { Cause } from '../../../src/health/diagnose.ts';
 import { SITE } from '../cluster/site.ts';
-import { askDoctor } from '../lab/advice.ts';
+import { askDoctor, spreadDnsIfAdvised } from '../lab/advice.ts';
 import type { Lab } from '../lab/lab.ts';
 import type { Scenario } from '../lab/scenario.ts';
 import { kubectl, patch, talosctl } from './doctor.ts';
@@ -131,7 +131,11 @@ async function causeAndCure(lab: Lab, inFile: Fault, byHand: Fault): Promise<voi
   lab.writeFile('cluster.yaml', sound);
   if (left.flat().length > 0) await lab.start('apply --yes --prune --confirm sync:manifests').ended;
   expect(left.flat(), 'faults that the advice did not cure').toEqual([]);
-  await lab.eventually(async () => expect(await askDoctor(lab)).toEqual([]), 40_000);
+  await lab.eventually(async () => {
+    const remaining = await askDoctor(lab);
+    await spreadDnsIfAdvised(lab, remaining[0]);
+    expect(remaining).toEqual([]);
+  }, 40_000);
 }
 
 /** The run is stopped once the node has the setting, as by a user who sees it wait. The fault's lines are the file's last ones. */

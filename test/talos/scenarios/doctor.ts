@@ -8,7 +8,7 @@ import { expect } from 'vitest';
 import { addressOf, SITE } from '../cluster/site.ts';
 import type { Lab } from '../lab/lab.ts';
 import type { Scenario } from '../lab/scenario.ts';
-import { ADVICE, followAdvice, type DoctorFault } from '../lab/advice.ts';
+import { ADVICE, followAdvice, spreadDnsIfAdvised, type DoctorFault } from '../lab/advice.ts';
 import type { Cause } from '../../../src/health/diagnose.ts';
 import { runStages } from '../lab/stages.ts';
 
@@ -175,6 +175,7 @@ async function expectFirst(lab: Lab, name: string, cause: Expected | undefined):
     await lab.start('doctor --report report.json').ended;
     [found] = JSON.parse(readFileSync(report, 'utf8')).causes;
     first = found === undefined ? 'nothing' : [found.rule, ...found.nodes].join(' ');
+    if (cause === undefined) await spreadDnsIfAdvised(lab, found);
   }
   cpSync(report, resolve(`tmp/scenarios/reports/${name}.json`));
   expect.soft(first.slice(0, wanted.length), name).toBe(wanted);
