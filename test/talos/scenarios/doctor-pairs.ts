@@ -1,6 +1,7 @@
 /** Ten ordinary faults, each once in the cluster file and once by hand, two at a time. Only the doctor's words say how to cure them. */
 import { expect } from 'vitest';
 import type { Cause } from '../../../src/health/diagnose.ts';
+import type { RemedyCommand } from '../../../src/health/remedy.ts';
 import { SITE } from '../cluster/site.ts';
 import { askDoctor, spreadDnsIfAdvised } from '../lab/advice.ts';
 import type { Lab } from '../lab/lab.ts';
@@ -112,7 +113,7 @@ async function causeAndCure(lab: Lab, inFile: Fault, byHand: Fault): Promise<voi
   let causes: readonly Cause[] = [];
   await lab
     .eventually(async () => {
-      causes = await askDoctor(lab);
+      causes = await askForFaults(lab);
       for (const { node } of [inFile, byHand])
         expect(causes.some(({ nodes }) => nodes.length === 0 || nodes.includes(node))).toBe(true);
       // A static pod restarts for a minute or two before it shows its fault.
@@ -123,7 +124,7 @@ async function causeAndCure(lab: Lab, inFile: Fault, byHand: Fault): Promise<voi
   for (let look = 0; look < 2 && causes.length > 0; look += 1) {
     await follow(lab, causes, sound);
     if (!(await hasFault(lab, inFile)) && !(await hasFault(lab, byHand))) break;
-    causes = await askDoctor(lab);
+    causes = await askForFaults(lab);
   }
 
   const left = await Promise.all([inFile, byHand].map(async (one) => ((await hasFault(lab, one)) ? one.name : [])));
@@ -136,6 +137,13 @@ async function causeAndCure(lab: Lab, inFile: Fault, byHand: Fault): Promise<voi
     await spreadDnsIfAdvised(lab, remaining[0]);
     expect(remaining).toEqual([]);
   }, 40_000);
+}
+
+/** These warnings identify none of the faults, so they must not end the wait for both. */
+const SIDE_WARNINGS = new Set(['dns-on-one-node', 'change-pending', 'plan-finding', 'pod-repeats-error']);
+
+async function askForFaults(lab: Lab): Promise<readonly Cause[]> {
+  return (await askDoctor(lab)).filter(({ rule }) => !SIDE_WARNINGS.has(rule));
 }
 
 /** The run is stopped once the node has the setting, as by a user who sees it wait. The fault's lines are the file's last ones. */
@@ -155,6 +163,9 @@ async function applyFault(lab: Lab, fault: Fault): Promise<void> {
   await run.stop();
 }
 
+/** The advice for a setting that is traced to a hand edit. Its command is conditional if it has no plan yet, or also changes something else. */
+const UNDOES_EDIT = /To (remove|correct) it, run |, which (removes|corrects) it\./;
+
 /** Removes the faulty patch if the doctor names one of its lines, and then runs what the doctor has printed. */
 async function follow(lab: Lab, causes: readonly Cause[], sound: string): Promise<void> {
   const firstFaultyLine = lab.readFile('cluster.yaml').split('\n').lastIndexOf('    patches:') + 1;
@@ -165,18 +176,25 @@ async function follow(lab: Lab, causes: readonly Cause[], sound: string): Promis
   const commands = causes.flatMap((cause) => {
     lab.log(`advice for ${cause.rule}: ${cause.remedy}`);
     return (cause.commands ?? []).filter(
-      ({ role, argv }) => role === 'cure' || (namesLine(cause) && argv[1] === 'apply'),
+      ({ role, argv }) =>
+        role === 'cure' || (argv[1] === 'apply' && (namesLine(cause) || UNDOES_EDIT.test(cause.remedy))),
     );
   });
-  for (const line of new Set(
-    commands.map(({ argv, confirm = [] }) =>
-      JSON.stringify([...argv, ...confirm.flatMap((word) => ['--confirm', word])]),
-    ),
-  )) {
-    const [program, ...args]: string[] = JSON.parse(line);
-    if (program === 'kubectl') await kubectl(lab, ...args);
-    else await lab.start(`${args.join(' ')} ${args[0] === 'apply' ? '--yes' : ''}`).ended;
-  }
+  const distinct = new Map(commands.map((one) => [JSON.stringify([one.argv, one.confirm]), one]));
+  for (const command of distinct.values()) await runAdvised(lab, command);
+}
+
+async function runAdvised(lab: Lab, { role, argv: [program, ...args], confirm }: RemedyCommand): Promise<unknown> {
+  if (program === 'kubectl') return kubectl(lab, ...args);
+  const consents = confirm ?? (role === 'cure' ? [] : await consentsOfPlan(lab, args.slice(1)));
+  const answers = [...consents.flatMap((word) => ['--confirm', word]), ...(args[0] === 'apply' ? ['--yes'] : [])];
+  return lab.start([...args, ...answers].join(' ')).ended;
+}
+
+/** The doctor cannot plan a file that is not edited yet, so the user learns from `ichor plan` whether the manifests need consent. */
+async function consentsOfPlan(lab: Lab, flags: readonly string[]): Promise<readonly string[]> {
+  const { text } = await lab.start(['plan', ...flags].join(' ')).ended;
+  return text.includes('sync:manifests') ? ['sync:manifests'] : [];
 }
 
 async function hasFault(lab: Lab, { node, mark }: Fault): Promise<boolean> {
