@@ -6,6 +6,7 @@ const LABELS = { 'app.kubernetes.io/part-of': 'argocd', 'app.kubernetes.io/compo
 const IN_GIT = { annotations: { 'argocd.argoproj.io/tracking-id': 'self:any' } };
 const [FIRST, SECOND] = ['argocd-application-controller', 'argo-cd-argocd-application-controller'] as const;
 const SHARD = { template: { spec: { containers: [{ env: [{ name: 'ARGOCD_CONTROLLER_SHARD', value: '1' }] }] } } };
+const OF_CHART = { selector: { matchLabels: { 'app.kubernetes.io/instance': 'argo-cd' } } };
 
 function controller(name: string, marks: object = {}, spec: object = {}): LiveObject {
   const metadata = { name, namespace: 'argocd', uid: name, resourceVersion: '1', labels: LABELS, ...marks };
@@ -25,6 +26,8 @@ test.each([
 test.each([
   ['one is in Git', [controller(FIRST), controller(SECOND, IN_GIT)], [`statefulset/${FIRST}`]],
   ['the one in Git is not ready', [controller(FIRST), controller(SECOND, IN_GIT, { replicas: 2 })], undefined],
+  ['Git has the chart', [controller(FIRST), controller(SECOND, IN_GIT, OF_CHART)], [`statefulset/${FIRST}`]],
+  ["Git's manifests use the chart's Redis", [controller(FIRST, IN_GIT), controller(SECOND, {}, OF_CHART)], undefined],
   ['neither is in Git', [controller(FIRST), controller(SECOND)], undefined],
   ['both are in Git', [controller(FIRST, IN_GIT), controller(SECOND, IN_GIT)], undefined],
 ])('workloads are named for removal only if that is safe: %s', (_, workloads, expected) => {

@@ -11,7 +11,7 @@ export interface SecondArgoCd {
   readonly namespace: string;
   /** The application controllers, each with its owner. */
   readonly controllers: readonly { readonly object: string; readonly owner: string }[];
-  /** The installation to remove. Present only if Git manages just the other one, whose workloads are ready. */
+  /** The installation to remove. Present only if Git manages just the other one, which is ready and does not depend on it. */
   readonly leftover?: {
     /** As kubectl takes them: `deployment/argocd-server`. */
     readonly workloads: readonly string[];
@@ -64,6 +64,8 @@ function leftoverOf(controllers: readonly LiveObject[], neighbours: readonly Liv
   if (controllers.length !== 2 || kept === undefined || old === undefined) return undefined;
   if (workloadsOf(kept, neighbours).some((one) => stateOf(one).kind !== 'current')) return undefined;
   const [name, releaseInGit] = [releaseNameOf(old), releaseNameOf(kept)];
+  // The chart writes its Redis and repo server into argocd-cmd-params-cm. The plain manifests read those keys, and do not overwrite them.
+  if (name !== undefined && releaseInGit === undefined) return undefined;
   const release = name === releaseInGit ? undefined : name;
   // With tracking by label, the objects from Git have their Application's name as the instance.
   const isSelectable = release !== undefined && release !== kept.metadata.labels?.[INSTANCE];

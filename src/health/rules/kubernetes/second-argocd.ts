@@ -3,7 +3,7 @@ import { cure, type Remedy } from '../../remedy.ts';
 import type { Detection, Rule } from '../../rule.ts';
 
 const NO_UNINSTALL = 'Do not uninstall either with Helm, which would delete the ConfigMaps and Secrets that both use.';
-const REMEDY = `Keep the one that Git installs. Once its pods are ready, delete only the Deployments and StatefulSets of the other. ${NO_UNINSTALL}`;
+const REMEDY = `Keep the one that Git installs. If \`redis.server\` or \`repo.server\` in the ConfigMap argocd-cmd-params-cm names a Service of the other, correct that and restart the pods. Once the pods from Git are ready, delete only the Deployments and StatefulSets of the other. ${NO_UNINSTALL}`;
 
 export const secondArgocd: Rule = {
   id: 'second-argocd',
