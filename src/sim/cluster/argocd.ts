@@ -109,7 +109,8 @@ function failedSync(application: KubernetesObject, commit: string): Tree {
       phase: 'Running',
       retryCount: 3,
       startedAt: textAt(application, 'metadata', 'creationTimestamp'),
-      message: `${summary}. Retrying attempt #3 at 6:07PM.`,
+      // Version 3.1.9 blames a timeout for every retry.
+      message: `${summary} due to application controller sync timeout. Retrying attempt #3 at 6:07PM.`,
       syncResult: { ...revisions(application, older ?? commit), resources },
     },
   };
