@@ -152,3 +152,29 @@ test.each([
     expect(plan.findings.find(({ rule }) => rule === 'way-back-unseen')?.hint).toContain(advice);
   }
 });
+
+test.each([
+  ['without `boot`', false, /^refused: .*is not running for this cluster/],
+  ['without `boot`', true, /^$/],
+  ['with `boot`', false, /^warning: .*is not running for this cluster/],
+  ['with `boot`', true, /^$/],
+])('the wipe of a network-first node %s, when a server shares the state: %s', async (keys, runs, said) => {
+  const file = keys === 'with `boot`' ? FILES.network : FILES.network.replace('boot: { primary: pxe }\n', '');
+  const bootServers = {
+    announceWipe: async () => undefined,
+    follow: () => () => undefined,
+    isRunning: async () => runs,
+  };
+  const world = await edited(file, { bootServers }, saved);
+  const destroys = [operations.destroy({ node: 'w-1', wipeDisk: true }), operations.destroyAll({ wipeDisk: true })];
+
+  for (const operation of [...destroys, ...Object.values(REBUILDS).map((one) => one.operation)]) {
+    const lines = await world
+      .using((run) => run.preview(operation, AbortSignal.any([])))
+      .then(({ plan }) => plan.findings.filter(({ rule }) => rule.includes('way-back')))
+      .then((findings) => findings.map(({ severity, message }) => `${severity}: ${message}`))
+      .catch((reason: unknown) => [`refused: ${String(reason)}`]);
+
+    expect(lines.join('\n')).toMatch(said);
+  }
+});

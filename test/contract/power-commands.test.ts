@@ -127,6 +127,18 @@ describe('ichor apply', () => {
 });
 
 describe('ichor rebuild', () => {
+  const wiring = { 'w-1': 'shelly: { address: 10.0.9.21, acRestore: true }, netboot: true' };
+
+  it('does not wipe the disk of a network-first node while no boot server answers', async () => {
+    const { ichor, machine } = await running({ wiring });
+    const { boots } = machine('w-1');
+
+    const { code, text } = await ichor('rebuild --node w-1 --wipe-disk --yes --confirm erase:w-1,erase:w-1/sda');
+
+    expect([code, machine('w-1').boots], text).toEqual([4, boots]);
+    expect(text).toContain('is not running for this cluster on this computer');
+  });
+
   it('powers a node on to look at it, and offers the wipe from the network only for one that is given up', async () => {
     const { ichor, stop } = await running();
     await stop('w-1');

@@ -51,6 +51,9 @@ it.skipIf(reason !== undefined)(
     };
     await succeeds('apply');
     await server.waitFor('"stage":"installed"', 2);
+    const planned = await ichor('rebuild --node w-1 --wipe-disk --dry-run');
+    expect(planned.code, planned.stderr).toBe(2);
+    expect(planned.stdout + planned.stderr).not.toContain('--standalone');
     const kill = async (): Promise<void> => {
       await simulator.command({ machine: 'w-1', fault: { kind: 'dead' } });
       await expect

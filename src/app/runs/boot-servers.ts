@@ -3,12 +3,15 @@ import { monotonic, wallClock } from '../../base/system.ts';
 import type { BootServers } from '../../lifecycle/core/index.ts';
 import { openDiskStateStore } from '../../netboot/boot/disk-state.ts';
 import { lastAnswer } from '../../netboot/boot/last-answer.ts';
+import { createBootOrderer } from '../../netboot/boot/orderer.ts';
 import type { Timelines } from '../../netboot/boot/timeline.ts';
 import { readTimelines } from '../../netboot/boot/timeline-journal.ts';
 import type { Environment } from '../environment/environment.ts';
 
 /** All waiting steps of a run share one read in this time. */
 const READ_INTERVAL_MS = 10_000;
+/** The test order must outlast the wait for it, since an order that is gone counts as served. */
+const TEST_ORDER_MS = 24 * 3_600_000;
 
 export function openBootServers(
   { store: { journal }, clock }: Environment,
@@ -28,6 +31,12 @@ export function openBootServers(
   return {
     async announceWipe(node) {
       await (await openDiskStateStore({ journal, cluster, now: () => clock.now() })).announceReset(node);
+    },
+    isRunning(signal) {
+      // No node can have this name, so the order changes no machine's boot.
+      const nobody = `test:${wallClock.now()}`;
+      const orderer = createBootOrderer({ journal, cluster, sharedNow: wallClock.now }, clock, nobody);
+      return orderer.order('disk', TEST_ORDER_MS, signal);
     },
     follow(node, lookBackMs) {
       // Boot servers use the wall clock, in a simulation too.

@@ -25,6 +25,7 @@ import {
   planNodeTeardown,
   readOutliving,
   wasKilledWhileRemovingMarks,
+  withBootServer,
   type RebuildScope,
 } from '../teardown/index.ts';
 import { announceBuild, planAfterWipes, withoutAddonUpdates } from './after-wipes.ts';
@@ -98,17 +99,17 @@ export function rebuild({ node, ...work }: RebuildWork & { readonly node: string
   );
 }
 
+function newRebuildState(_deps: RunDeps): RebuildState {
+  return { isBuilding: false, isResumed: false, hasSavedSecrets: false };
+}
+
 function createRebuildOperation(
   node: string | undefined,
-  { again = false }: RebuildWork,
+  { again = false, wipeDisk = false }: RebuildWork,
   planWipes: (input: PlanInput, facts: Facts) => Plan,
 ): Operation<Facts> {
   const scope: RebuildScope = node === undefined ? 'cluster' : 'node';
-  const rebuildStateOf = memoizeByObject((_deps: RunDeps): RebuildState => ({
-    isBuilding: false,
-    isResumed: false,
-    hasSavedSecrets: false,
-  }));
+  const rebuildStateOf = memoizeByObject(newRebuildState);
   const building = (input: PlanInput): Operation => converge({ nodes: nodesToBuild(input, node), rebuilds: scope });
   return {
     command: 'ichor rebuild',
@@ -117,7 +118,10 @@ function createRebuildOperation(
     sends: 'configs',
     withoutLease: 'runs',
     converges: true,
-    completeInput: withChainFindings,
+    async completeInput(deps, observed, signal) {
+      const input = await withChainFindings(deps, observed, signal);
+      return wipeDisk && !rebuildStateOf(deps).isBuilding ? withBootServer(deps, input, node, signal) : input;
+    },
     readFindings: findUndoneCommits,
     checkFiles: (deps, plan, signal) => findRepositoryProblems(deps, plan, signal, node === undefined),
     goesOn: isWiping,

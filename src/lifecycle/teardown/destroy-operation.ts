@@ -9,6 +9,7 @@ import { specOf } from '../core/step/change-node.ts';
 import { draftOf } from '../core/step/draft.ts';
 import { RUN_AGAIN } from '../power/index.ts';
 import { externalCleanupHint } from './plan-remove.ts';
+import { withBootServer } from './read-boot-server.ts';
 import { readOutliving } from './read-outliving.ts';
 import { planClusterTeardown } from './teardown-cluster.ts';
 import { planNodeTeardown } from './teardown-node.ts';
@@ -31,6 +32,8 @@ export function destroyAll({ off = false, wipeDisk = false }: DestroyWork = {}):
     ...COMMON,
     goal: 'destroy the cluster',
     withoutLease: 'runs',
+    completeInput: async (deps, input, signal) =>
+      wipeDisk && !off ? withBootServer(deps, input, undefined, signal) : input,
     read: readOutliving,
     plan(input, outliving) {
       const draft = draftOf(input);
@@ -62,6 +65,8 @@ export function destroy({ node, off = false, wipeDisk = false }: DestroyWork & {
     node,
     withoutLease: 'refused',
     idle: `${node} is no longer in the cluster`,
+    completeInput: async (deps, input, signal) =>
+      wipeDisk && !off ? withBootServer(deps, input, node, signal) : input,
     plan: (input) =>
       planOnNode(input, node, (draft) => planNodeTeardown(draft, specOf(input, node), work), { isForGood: true }),
     end({ input, plan }) {

@@ -5,6 +5,7 @@ import { resetNode } from './steps/reset-node.ts';
 
 export { destroy, destroyAll } from './destroy-operation.ts';
 export { nextInstallFindings } from './next-install.ts';
+export { withBootServer } from './read-boot-server.ts';
 export { readOutliving } from './read-outliving.ts';
 export {
   rebuildMarkOn,

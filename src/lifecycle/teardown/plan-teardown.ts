@@ -77,6 +77,7 @@ export function checkReachableAfterWipe(draft: Draft, node: NodeSpec, { off, who
     wholeDisk,
     isRebuilt,
     isVm,
+    hasBootServer: draft.input.hasBootServer === true,
   });
   const obstacles = findings.filter(({ severity }) => severity === 'error');
   const subject = `way-back/${node.name}`;

@@ -10,6 +10,7 @@ import { planReset, type ResetWork } from './plan-reset.ts';
 import { resetNode, type ResetStep } from './steps/reset-node.ts';
 import { installAdvice } from '../core/plan/consequences.ts';
 import { checkNextInstall } from './next-install.ts';
+import { withBootServer } from './read-boot-server.ts';
 import { bootServerFindings } from './way-back.ts';
 
 export function reset(
@@ -27,17 +28,15 @@ export function reset(
       planOnNode(input, node, (draft) => {
         const findings = planReset(draft, { node, what, graceful, off });
         const needsInstall = resetNode.among(draft.steps).some(({ args }) => args.end !== 'back');
-        const losesDisk = resetNode.among(draft.steps).some(({ args }) => args.systemDisk);
-        const wayBack = input.cluster.nodes
-          .flatMap((one) => (losesDisk && one.name === node ? bootServerFindings(one) : []))
-          .map((finding) => ({ ...finding, severity: 'notice' as const }));
-        return [
-          ...findings,
-          ...wayBack,
-          ...checkNextInstall(draft, node),
-          ...(needsInstall ? installAdvice(input, node) : []),
-        ];
+        return [...findings, ...checkNextInstall(draft, node), ...(needsInstall ? installAdvice(input, node) : [])];
       }),
+    async readFindings(deps, plan, signal, input) {
+      if (!resetNode.among(plan.steps).some(({ args }) => args.systemDisk)) return [];
+      const { hasBootServer = false } = await withBootServer(deps, input, node, signal);
+      return input.cluster.nodes
+        .flatMap((one) => (one.name === node ? bootServerFindings(one, hasBootServer) : []))
+        .map((finding) => ({ ...finding, severity: 'notice' as const }));
+    },
     end({ input, plan }) {
       const ending = { exit: 0, message: `${node} is wiped as requested${off ? ', and powered off' : ''}` } as const;
       const [step] = resetNode.among(plan.steps);

@@ -20,9 +20,21 @@ export interface WipeContext {
   readonly isRebuilt: boolean;
   /** The machine is a VM that gets a new disk and boots the file's image. */
   readonly isVm: boolean;
+  /** A boot server that shares this run's state has answered. */
+  readonly hasBootServer: boolean;
 }
 
 type Obstacle = { readonly why: string; readonly hint: string } | undefined;
+
+const NO_BOOT_SERVER: Obstacle = {
+  why: 'must boot from the network after its wipe, but `ichor serve netboot` is not running for this cluster on this computer',
+  hint: 'Before you go on, start `ichor serve netboot` on this computer, as the same user and without --standalone. Stop any other boot server that has the age key.',
+};
+
+/** A node that tries the network first gets Talos from Ichor's boot server only if that server hears of the wipe. */
+export function needsSharedBootServer({ boot, power }: NodeSpec): boolean {
+  return power?.netboot === true && boot.persistent !== true;
+}
 
 /** Returns errors if the machine is sure not to come back, and warnings for conditions that Ichor cannot verify. */
 export function reachabilityAfterWipeFindings(wiping: WipeContext): readonly Finding[] {
@@ -38,9 +50,9 @@ export function reachabilityAfterWipeFindings(wiping: WipeContext): readonly Fin
   return wiping.isVm ? errors : [...errors, ...unseenFindings(node, checkBootMedium(wiping))];
 }
 
-/** Names the boot server that the node needs once its system disk is wiped. Empty if it needs none, or if any will do. */
-export function bootServerFindings(node: NodeSpec): readonly Finding[] {
-  return unseenFindings(node, checkBootServer(node));
+/** Names the boot server that the node needs once its system disk is wiped. Empty if it needs none, if any will do, or if that server runs. */
+export function bootServerFindings(node: NodeSpec, hasBootServer: boolean): readonly Finding[] {
+  return unseenFindings(node, checkBootServer(node, hasBootServer));
 }
 
 function unseenFindings(node: NodeSpec, obstacle: Obstacle): readonly Finding[] {
@@ -85,8 +97,9 @@ function fetchesConfig({ seen }: WipeContext): Obstacle {
   };
 }
 
-function nothingToBoot({ node, wholeDisk }: WipeContext): Obstacle {
+function nothingToBoot({ node, wholeDisk, hasBootServer }: WipeContext): Obstacle {
   if (!wholeDisk || isContainer(node) || otherMedia(node).length > 0) return undefined;
+  if (needsSharedBootServer(node)) return checkBootServer(node, hasBootServer);
   return {
     why: 'has nothing to boot once its system disk is wiped: the file names no other boot medium',
     hint: 'Put a USB drive or the network after the disk in the boot order, and set `boot: { primary: usb }` or `pxe`.',
@@ -104,34 +117,31 @@ function newerTalos({ node, seen, wholeDisk, isRebuilt }: WipeContext): Obstacle
   };
 }
 
-function checkBootMedium({ node, wholeDisk }: WipeContext): Obstacle {
+function checkBootMedium({ node, wholeDisk, hasBootServer }: WipeContext): Obstacle {
   const media = otherMedia(node);
   if (media.length === 0 || !(wholeDisk || node.boot.persistent === true)) return undefined;
+  if (needsSharedBootServer(node) && hasBootServer) return undefined;
   return (
-    checkBootServer(node) ?? {
+    checkBootServer(node, hasBootServer) ?? {
       why: `must boot by ${media.join(' or ')} after its wipe, and Ichor cannot see its boot order`,
       hint: 'Check that the USB drive is plugged in, or that the boot server is running.',
     }
   );
 }
 
-function checkBootServer(node: NodeSpec): Obstacle {
+function checkBootServer(node: NodeSpec, hasBootServer: boolean): Obstacle {
+  if (needsSharedBootServer(node)) return hasBootServer ? undefined : NO_BOOT_SERVER;
   const media = otherMedia(node);
   if (node.boot.persistent === true || !media.some((medium) => isNetwork(medium))) return undefined;
-  if (node.power?.netboot === true)
-    return {
-      why: 'tries the network first, so its boot server must know of the wipe, and one on another computer cannot',
-      hint: 'Before you go on, start `ichor serve netboot` on this computer, as the same user, unless the servers share your store. Stop any other boot server that has the age key.',
-    };
   const drive = media.includes('usb') ? 'the USB drive is plugged in, or that ' : '';
   return {
     why: `must boot by ${media.join(' or ')} after its wipe, and Ichor cannot see its boot order`,
-    hint: `Check that ${drive}the boot server is running. On another computer, \`ichor serve netboot\` cannot know of the wipe: it needs --standalone or a shared store.`,
+    hint: `Check that ${drive}the boot server is running. If \`ichor serve netboot\` runs on another computer and keeps its own records, it cannot know of the wipe: it needs --standalone.`,
   };
 }
 
-function otherMedia({ boot, power }: NodeSpec): readonly BootMedium[] {
-  return mediaOf(boot, power?.netboot).filter((medium) => medium !== 'disk');
+function otherMedia({ boot }: NodeSpec): readonly BootMedium[] {
+  return mediaOf(boot).filter((medium) => medium !== 'disk');
 }
 
 function kernelArgsOf({ facts }: NodeObservation): readonly string[] {

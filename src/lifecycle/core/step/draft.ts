@@ -177,6 +177,8 @@ export interface PlanInput {
   readonly chainFindings?: readonly Finding[] | undefined;
   /** The charts of the chain that the plan may install. */
   readonly chainSources?: readonly ChainSource[] | undefined;
+  /** A boot server that shares this run's state has answered. Read only before the disk of a network-first node is wiped. */
+  readonly hasBootServer?: boolean | undefined;
 }
 
 export interface ChainSource {

@@ -35,6 +35,8 @@ export interface GateCommands {
 export interface BootServers {
   /** Makes them boot the node from the network, also if they start later. */
   announceWipe(node: string): Promise<void>;
+  /** True if one of them acknowledges an order. Takes 15 seconds if none does. */
+  isRunning?(signal: AbortSignal): Promise<boolean>;
   /** Returns a function that gives their last answer to the node. Answers from more than `lookBackMs` before this call are left out. */
   follow(node: string, lookBackMs: number): () => { readonly text: string; readonly hint: string } | undefined;
 }
