@@ -80,3 +80,15 @@ test.each([
   expect(page).toContain(`restore the boot order (${order})`);
   expect(await run(keys, 'image', 'explain', '--node', 'box')).toContain(`firmware order: ${order}, as`);
 });
+
+test.each([
+  ['shelly', true],
+  ['tasmota', true],
+  ['shelly', false],
+])('the firmware settings follow `%s.acRestore: %s`', async (plug, acRestore) => {
+  const power = `power: { wol: true, ${plug}: { address: 10.0.9.5, acRestore: ${acRestore} } }`;
+
+  const page = await run(`${METAL}, ${power}`, 'runbook', 'box');
+
+  expect(page.includes('- Power on when the power returns')).toBe(acRestore);
+});

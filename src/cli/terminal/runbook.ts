@@ -75,6 +75,9 @@ function firmwareSection({ boot, image, notes, power }: NodeSpec): readonly stri
       ? `Recommended boot order: ${order}. If a note below gives a different order, that is the machine's actual setting.`
       : `Boot order: ${order}${order.startsWith('disk, ') ? ' (the disk is skipped while it is empty)' : ''}`,
     `Secure Boot: ${image.secureboot ? 'on' : 'off'}`,
+    ...([power?.shelly, power?.tasmota].some((plug) => plug?.acRestore === true)
+      ? ['Power on when the power returns (often called "Restore on AC power loss")']
+      : []),
   ];
   return ['## Firmware settings', list([...settings, ...(notes?.firmware ?? []).map(text)])];
 }
@@ -151,7 +154,7 @@ function waysToWipe(cluster: Cluster, node: NodeSpec, menu: string): readonly st
     'If its disk boots: in Talos\' boot menu choose "Reset Talos installation and return to maintenance mode".',
     ...(canNetboot
       ? [
-          `Over the network: run \`ichor serve netboot\`, then ${commandSnippet('power boot', node, `--from pxe --wipe --confirm ${shellWord(`erase:${node.name}`)}`)}. This wipes the whole system disk.`,
+          `Over the network: run \`ichor serve netboot\` without \`--standalone\`. Then, on the same computer and as the same user, run ${commandSnippet('power boot', node, `--from pxe --wipe --confirm ${shellWord(`erase:${node.name}`)}`)}. This wipes the whole system disk.`,
         ]
       : []),
     ...(power.redfish === undefined
