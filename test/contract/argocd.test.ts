@@ -8,6 +8,7 @@ import { install, object, ofArgoCd, updateAs, workload } from '../support/foreig
 import { readManifests } from '../../src/kubernetes/addons/manifests.ts';
 import { argoCdStandIn } from '../../src/sim/cluster/stand-ins.ts';
 import { outcomeOf } from '../../src/lifecycle/core/step/step-kind.ts';
+import { operations } from '../../src/lifecycle/subjects.ts';
 
 const ROOT = { apiVersion: 'argoproj.io/v1alpha1', plural: 'applications', namespace: 'argocd', name: 'cluster' };
 const DEPLOYMENTS = { apiVersion: 'apps/v1', plural: 'deployments', namespace: 'argocd' };
@@ -83,6 +84,12 @@ async function workloadNames(world: OperatorWorld): Promise<readonly string[]> {
   return all.map(({ metadata }) => metadata.name).toSorted();
 }
 
+async function rebuildWarnings(keys: string, inside: OperatorWorld): Promise<readonly string[]> {
+  const world = await open(keys, { inside });
+  const { plan } = await world.using((run) => run.preview(operations.rebuildAll(), AbortSignal.any([])));
+  return plan.findings.filter(({ rule }) => rule === 'rebuild-other-release').map(({ message }) => message);
+}
+
 test.each([
   ['', 'argocd'],
   ['release: argo-cd', 'argo-cd-argocd'],
@@ -91,6 +98,7 @@ test.each([
   async (first, prefix) => {
     const inside = await open(first);
     await inside.apply();
+    expect(await rebuildWarnings('', inside)).toHaveLength(first === '' ? 0 : 1);
 
     for (const [index, key] of ['release: other,', ''].entries()) {
       const { plan } = await (await open(`${key} ${index === 0 ? '' : 'values: { a: 0 }'}`, { inside })).plan();
@@ -148,6 +156,8 @@ test('a second Argo CD from Git is reported, and the cure leaves one with an emp
   const cause = (await inside.status()).causes.find(({ rule }) => rule === 'second-argocd');
   for (const words of ['second Argo CD', '/argocd-application-controller', '/argo-cd-argocd-application-controller'])
     expect(cause?.summary).toContain(words);
+  expect(await rebuildWarnings('', inside)).toEqual([expect.stringContaining('argocd, but the release argo-cd runs')]);
+  expect(await rebuildWarnings('release: argo-cd', inside)).toEqual([]);
   for (const { argv } of cause?.commands ?? []) await runDelete(inside, argv);
 
   expect(await workloadNames(inside)).toEqual(['argo-cd-argocd-application-controller', 'argo-cd-argocd-server']);

@@ -20,6 +20,7 @@ import { byRule } from '../../reference/rules/rules.ts';
 import { gitOpsOf } from '../../spec/gitops.ts';
 import { findSecretIfAllLocked, missingKeyProblem } from './repository/keys.ts';
 import { completeFromGit, readChainSources, type ChainDeps } from './chain-sources.ts';
+import { rebuiltReleaseFindings } from './argocd-release.ts';
 import { olderVersionFindings } from './older-versions.ts';
 import { readChainLinkFindings } from './pinned-links.ts';
 import { readLoginFindings } from './repository-login.ts';
@@ -40,6 +41,7 @@ export async function readChainBeforeWipe(deps: RunDeps, old: Observation, signa
       ...(await readChainLinkFindings(deps, signal)),
       ...(await readLoginFindings(deps, old, signal)),
       ...(await olderVersionFindings(deps, chain, old, signal)),
+      ...chain.flatMap((recipe) => rebuiltReleaseFindings(recipe, old)),
     ],
   };
 }

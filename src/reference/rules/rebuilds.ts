@@ -44,6 +44,12 @@ export const REBUILD_RULES = {
     'Set its `version` to the running one.',
     'in-plan',
   ],
+  'rebuild-other-release': [
+    'warning',
+    'A rebuild installs Argo CD under another release name than one that runs, so Git may add a second Argo CD.',
+    'Set `gitops.argocd.release` to the name that the release has in Git.',
+    'in-plan',
+  ],
   'rebuild-other-flux': [
     'warning',
     'flux-operator runs Flux, and the rebuilt cluster gets the published manifest instead.',
