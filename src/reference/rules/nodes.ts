@@ -58,7 +58,7 @@ export const NODE_RULES = {
   'boot-without-server': [
     'notice',
     'A node boots from the network, but the cluster file sets no boot server.',
-    'Set `boot.server`, or pass `--server` to `ichor export netboot`.',
+    '`ichor serve netboot` needs no such setting. For another boot server, set `boot.server`, or pass `--server` to `ichor export netboot`.',
   ],
   'canary-unknown': ['error', '`limits.canary` names a node that is not in the cluster file.', 'Fix the name.'],
   'unattended-without-window': [

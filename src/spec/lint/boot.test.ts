@@ -78,3 +78,9 @@ test('`primary`, `backup` and `server` are loaded into the model, and invalid va
 test('USB boot on a VM is a notice', async () => {
   expect(rules(await lintNode('boot: { primary: usb }, proxmox: { vmid: 300 }'))).toContain('notice boot-usb-on-vm');
 });
+
+test("the hint for a missing boot server names Ichor's own, and leaves no flag without its value", async () => {
+  const [finding] = await lintNode('boot: { primary: pxe }');
+
+  expect(finding?.hint).toMatch(/`ichor serve netboot`.*--server URL`/);
+});

@@ -138,7 +138,7 @@ function checkPolicy({ name, boot, power, proxmox }: NodeSpec): readonly BootPro
       key: 'primary',
       ...byRule('boot-without-server'),
       message: `\`${name}\` boots from the network, but no boot server is set`,
-      hint: 'Write `boot: {server: "http://…"}`, or pass the URL to `ichor export netboot --server`.',
+      hint: '`ichor serve netboot` needs no such setting. For another boot server, write `boot: {server: "http://…"}`, or run `ichor export netboot --server URL`.',
     });
   return found;
 }
