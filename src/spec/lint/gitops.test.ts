@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { load, spoiled } from '../../../test/support/cluster-file.ts';
 import { lint, lintWith, rules } from '../../../test/support/linted.ts';
 
 test('two GitOps tools are refused', async () => {
@@ -85,4 +86,18 @@ test.each([
 ])('Flux %s on Kubernetes %s is unsupported: %s', async (flux, kubernetes, isReported) => {
   const found = await lint(['v1.36.3', kubernetes], ['network:', `gitops: { flux: { version: ${flux} } }\nnetwork:`]);
   expect(rules(found).includes('notice flux-unsupported')).toBe(isReported);
+});
+
+test.each([
+  ['argo-cd', true],
+  ['a'.repeat(53), true],
+  ['a'.repeat(54), false],
+  ['9argo', false],
+  ['Argo_CD', false],
+  ['argo-', false],
+])("Argo CD's release may be called %s: %s", async (name, isValid) => {
+  const { findings } = await load(spoiled(['nodes:', `gitops: { argocd: { release: ${name} } }\nnodes:`]));
+
+  const errors = findings.filter(({ severity }) => severity === 'error').map(({ message }) => message);
+  expect(errors).toEqual(isValid ? [] : [expect.stringContaining('at most 53 characters')]);
 });

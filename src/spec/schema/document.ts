@@ -116,7 +116,13 @@ const repository = {
   checkout: z.string().optional(),
 };
 
-export const helmReleaseName = dnsLabel.max(53, 'Helm allows at most 53 characters in the name of a release');
+/** Helm allows 53 characters. The chart's Services are named after the release, and must begin with a letter. */
+export const helmReleaseName = z
+  .string('expected a name of lower-case letters, digits and -')
+  .regex(
+    /^[a-z]([a-z0-9-]{0,51}[a-z0-9])?$/,
+    'expected a name of lower-case letters, digits and -, at most 53 characters long, beginning with a letter and not ending with -',
+  );
 
 const argocd = z.strictObject({
   version: addonVersion,
