@@ -139,6 +139,15 @@ describe('ichor rebuild', () => {
     expect(text).toContain('is not running for this cluster on this computer');
   });
 
+  it('names the plug that cycles the power for a wipe from the network', async () => {
+    const { ichor, stop } = await running({ wiring });
+    await stop('w-1');
+
+    const { text } = await ichor('rebuild --node w-1 --dry-run --confirm forget:w-1');
+
+    expect(text).toContain('power-cycle by Shelly');
+  });
+
   it('powers a node on to look at it, and offers the wipe from the network only for one that is given up', async () => {
     const { ichor, stop } = await running();
     await stop('w-1');

@@ -172,9 +172,9 @@ export function planNetworkWipe(draft: Draft, name: string, from: 'pxe' | 'http'
       'etcd has no quorum without this node, so its disk may have the last copy of the etcd data',
       'Bring the other control planes back first, or see `ichor restore`.',
     );
-  powerMethodArguments(machine, 'cut its power', ({ can }) => can.includes('off'));
+  const cutBy = powerMethodArguments(machine, 'cut its power', ({ can }) => can.includes('off')).by;
   const methodArgs = bootMethodArguments(machine, { source: from });
-  const cut = { was: 'silent', isPlane, force: true, repairs: true } as const;
+  const cut = { was: 'silent', cutBy, isPlane, force: true, repairs: true } as const;
   const destroys = [
     `its system disk, with its config${node.role === 'controlplane' ? ', its copy of etcd' : ''} and all volumes on that disk`,
   ];

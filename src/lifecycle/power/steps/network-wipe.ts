@@ -11,7 +11,8 @@ import { pendingTalosAnswer, POWER_DEADLINE_MS, type PowerArguments } from './po
 import { defineStep, done, due, failed, type Judgement } from '../../core/step/step-kind.ts';
 import type { Erasure, NodeStep } from '../../core/step/step.ts';
 
-type WipeStep = NodeStep<RestartArguments & Erasure & { wipes: number }>;
+/** `by` chooses the boot source, and `cutBy` switches the power. */
+type WipeStep = NodeStep<RestartArguments & Erasure & { wipes: number; cutBy?: string }>;
 
 export const wipeByNetwork = defineStep<WipeStep>({
   ...POWER_CUT_READS,
@@ -25,7 +26,10 @@ export const wipeByNetwork = defineStep<WipeStep>({
     affectsTraffic: false,
   }),
   describe: ({ node, args }) => `boot ${node} from the network by ${args.by}, and wipe its system disk`,
-  outcome: ({ args }) => ({ does: [`power-cycle by ${args.by}`, 'wipe from the network'], unavailable: false }),
+  outcome: ({ args }) => ({
+    does: [`power-cycle by ${args.cutBy ?? args.by}`, 'wipe from the network'],
+    unavailable: false,
+  }),
   judge: judgeWipe,
   action: {
     admit: admitPowerCut,
