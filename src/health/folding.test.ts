@@ -22,6 +22,8 @@ const causeOf = (rule: string, ...changes: readonly Change[]) =>
   diagnose(evidenceWith(...changes)).find((cause) => cause.rule === rule);
 const manifest = (error: string, ageMs = 0): Change =>
   log('controller-runtime', `k8s.ExtraManifestController error downloading "https://a.test": ${error}`, ageMs);
+const creating = (what: string): Change =>
+  log('controller-runtime', `k8s.ManifestApplyController error creating ${what}`, 0);
 const running = cluster({ run: { holder: 'ichor apply', nodes: 'any' } });
 const noDns = node({ dnsError: 'server misbehaving' });
 const refusal = (message: string): Change =>
@@ -36,6 +38,8 @@ test.each<[string, boolean, string, Change]>([
     'for a missing account during a run',
     all(refusal('error looking up service account'), running),
   ],
+  ['manifest-fails', false, 'with a full etcd', creating('etcd session: etcdserver: mvcc: database space exceeded')],
+  ['manifest-fails', true, 'with a refused object', creating('v1/ConfigMap/a: metadata.name: Invalid value')],
   ['manifest-fails', true, 'with 401 beside a DNS fault', all(manifest('bad response code: 401'), noDns)],
   [
     'manifest-fails',

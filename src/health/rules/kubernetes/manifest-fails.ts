@@ -3,6 +3,9 @@ import { lastQuotedLines, logSinceChange, onNodes, possibleCausesOfDial } from '
 import { conditional } from '../../remedy.ts';
 import { INLINE_MANIFESTS, EXTRA_MANIFESTS } from '../settings.ts';
 
+/** These failures are etcd's, whatever the manifests hold. */
+const ETCD_FAILURE = /error creating etcd (client|session)|database space exceeded/;
+
 export const manifestFails: Rule = {
   id: 'manifest-fails',
   component: 'workloads',
@@ -21,7 +24,9 @@ export const manifestFails: Rule = {
     ],
   },
   find: onNodes((node, _, matches) => {
-    const failures = logSinceChange(node, 'controller-runtime').filter(matches);
+    const failures = logSinceChange(node, 'controller-runtime')
+      .filter(matches)
+      .filter((line) => !ETCD_FAILURE.test(line));
     return {
       evidence: lastQuotedLines(failures, 1).map((line) => `controller-runtime: ${line}`),
       ...(failures.at(-1)?.includes('error downloading') === true && { settings: EXTRA_MANIFESTS }),
