@@ -93,18 +93,18 @@ test('a node of an earlier wave that has the new Talos and is not Ready yet hold
 const KUBELET = 'ghcr.io/siderolabs/kubelet:v1.34.1';
 
 test('an argument that has broken one kubelet goes to no further node in the next run, and the corrected file mends it', async () => {
-  const withArgument = (name: string): string =>
-    patched(`{ machine: { kubelet: { image: "${KUBELET}", extraArgs: { ${name}: "4" } } } }`);
-  const text = (name: string): string =>
-    withArgument(name).replace('v1.33.6', 'v1.36.3').replace('v1.12.11', 'v1.13.9');
-  const first = await operatorWorld({ text: text('max-pods') });
+  const withArgument = (argument: string): string =>
+    patched(`{ machine: { kubelet: { image: "${KUBELET}", extraArgs: { ${argument} } } } }`);
+  const text = (argument: string): string =>
+    withArgument(argument).replace('v1.33.6', 'v1.36.3').replace('v1.12.11', 'v1.13.9');
+  const first = await operatorWorld({ text: text('max-pods: "4"') });
   await first.apply();
-  const run = await operatorWorld({ text: text('bogus-flag') }, { inside: first });
+  const run = await operatorWorld({ text: text('max-pods: many') }, { inside: first });
   expect((await run.apply()).exit).not.toBe(0);
 
   const second = await run.apply();
   const { plan } = await run.plan();
-  const corrected = await operatorWorld({ text: text('v') }, { inside: first });
+  const corrected = await operatorWorld({ text: text('v: "4"') }, { inside: first });
 
   expect(second.exit).not.toBe(0);
   expect(JSON.stringify(second.outcomes)).toContain('Correct or remove the setting');
@@ -180,7 +180,7 @@ test.each(['canary: w-1', 'waves: [{ nodes: [w-1] }]'])(
         .replace('v1.12.11', 'v1.13.9');
     const first = await operatorWorld({ text: text('v: "2"') });
     await first.apply();
-    const wrong = await operatorWorld({ text: text('bogus-flag: "4"') }, { inside: first });
+    const wrong = await operatorWorld({ text: text('max-pods: many') }, { inside: first });
     const broken = await wrong.using((opened) =>
       opened.apply({ command: 'ichor apply', nodes: new Set(['w-2']) }, new AbortController().signal),
     );
@@ -197,19 +197,19 @@ test.each(['canary: w-1', 'waves: [{ nodes: [w-1] }]'])(
 test.each(['{}', '{ canary: w-1 }'])(
   'with the limits %s, a broken kubelet is mended before the upgrade of its node',
   async (limits) => {
-    const text = (name: string, talos = 'v1.13.8'): string =>
+    const text = (argument: string, talos = 'v1.13.8'): string =>
       `${patched(`{ machine: { kubelet: { image: "${KUBELET}" } } }`)}limits: ${limits}\n`
-        .replace('S21 } }', `S21 } }, patches: [{ machine: { kubelet: { extraArgs: { ${name}: "4" } } } }]`)
+        .replace('S21 } }', `S21 } }, patches: [{ machine: { kubelet: { extraArgs: { ${argument} } } } }]`)
         .replace('v1.33.6', 'v1.36.3')
         .replace('v1.12.11', talos);
-    const first = await operatorWorld({ text: text('v') });
+    const first = await operatorWorld({ text: text('v: "4"') });
     await first.apply();
-    expect(await (await operatorWorld({ text: text('bogus-flag') }, { inside: first })).apply()).toMatchObject({
+    expect(await (await operatorWorld({ text: text('max-pods: many') }, { inside: first })).apply()).toMatchObject({
       exit: 3,
     });
 
     const result = await (
-      await operatorWorld({ text: text('v', 'v1.13.9') }, { inside: first, confirmed: ['cp-1'] })
+      await operatorWorld({ text: text('v: "4"', 'v1.13.9') }, { inside: first, confirmed: ['cp-1'] })
     ).apply();
 
     expect(result, result.message).toMatchObject({ exit: 0 });
