@@ -31,6 +31,8 @@ test('an upgrade from a plan without probes is probed, and leaves no pod; a labe
 
   expect(probesOf(run)).toEqual(BOTH);
   expect(announcedHarm(run, 'cp-1')).toEqual([]);
+  // Deleted pods have a grace period of one second.
+  await lab.wait(2_000);
   expect(await lab.witness.get('/api/v1/pods?labelSelector=ichor.dev/probe')).toMatchObject({ items: [] });
 });
 
