@@ -125,16 +125,20 @@ export class WaitCauses {
   }
 
   #causeOn(nodes: readonly string[], since: number, isExcused: boolean): Cause | undefined {
-    const disrupted = this.#round.disruptions
-      .inProgress()
-      .flatMap(({ node }) => (node === this.#step.node ? [] : node));
-    const isOfOtherStep = (cause: Cause): boolean =>
-      cause.nodes.length > 0 && cause.nodes.every((name) => disrupted.includes(name));
-    return this.#round.diagnoses
+    const { diagnoses, disruptions, endedAt } = this.#round;
+    const disrupted = disruptions.inProgress().map(({ node }) => node);
+    const isOfOtherStep = (cause: Cause, seenAt: number): boolean =>
+      cause.nodes.length > 0 &&
+      cause.nodes.every(
+        (name) => name !== this.#step.node && (disrupted.includes(name) || (endedAt.get(name) ?? -Infinity) > seenAt),
+      );
+    return diagnoses
       .since(since)
       .slice(0, hasCrash(this.#problems) ? 2 : 1)
-      .flatMap(({ all, unusual }) => (isExcused ? unusual : all))
-      .find((cause) => affects(cause, nodes) && !isOfOtherStep(cause));
+      .flatMap(({ all, unusual, startedAt }) =>
+        (isExcused ? unusual : all).filter((cause) => !isOfOtherStep(cause, startedAt)),
+      )
+      .find((cause) => affects(cause, nodes));
   }
 
   #deadEnd(wait: Wait, nodes: readonly string[], hasActed: boolean): FinalState | undefined {
