@@ -3,6 +3,7 @@ import { expect } from 'vitest';
 import { shellWord } from '../../../src/base/shell-word.ts';
 import type { Cause } from '../../../src/health/diagnose.ts';
 import type { Lab } from './lab.ts';
+import { at, nodeObject } from './facts.ts';
 
 /** How a user reads a remedy. Its cures always run. */
 export interface Advice {
@@ -96,8 +97,22 @@ export async function spreadDnsIfAdvised(lab: Lab, first: Cause | undefined): Pr
 }
 
 /** The command and `status` must both report that the cluster is not healthy until `followUp` has run. */
-export async function runWithFollowUp(lab: Lab, command: string, followUp: string): Promise<void> {
+async function runWithFollowUp(lab: Lab, command: string, followUp: string): Promise<void> {
   for (const words of [command, 'status'])
     expect((await lab.ichor(words, 3)).text.replaceAll(/\s+/g, ' ')).toContain(`ichor ${followUp}`);
   await lab.ichor(`${followUp} --yes`);
+}
+
+/** Deletes the Node. The returned function runs the command that registers it again, and the reboot that a new pod range needs. */
+export async function deleteNode(lab: Lab, node: string): Promise<(command: string) => Promise<void>> {
+  const podRange = async (): Promise<unknown> => at(await nodeObject(lab, node), 'spec', 'podCIDR');
+  const before = await podRange();
+  await lab.witness.remove(`/api/v1/nodes/${node}`);
+  return async (command) => {
+    const { code, text } = await lab.start(command).ended;
+    // A controller manager that has not allocated a range yet hands out the same one again, which needs no reboot.
+    const isMoved = (await podRange()) !== before;
+    expect(code, text).toBe(isMoved ? 3 : 0);
+    if (isMoved) await runWithFollowUp(lab, command, `reboot ${node}`);
+  };
 }

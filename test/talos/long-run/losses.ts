@@ -1,7 +1,7 @@
 /** The moves in which machines lose their power or their disks. */
 import { expect } from 'vitest';
 import { KUBERNETES_VERSIONS } from '../cluster/versions.ts';
-import { runWithFollowUp } from '../lab/advice.ts';
+import { deleteNode } from '../lab/advice.ts';
 import { at, configMap, configMapPath, expectHealthy, nodeObject } from '../lab/facts.ts';
 import type { Lab } from '../lab/lab.ts';
 import { backUp, editNode, killAndRepeat, patchNode, type Move } from './move.ts';
@@ -53,16 +53,9 @@ export const LOSSES: Readonly<Record<string, Move>> = {
   },
   async 'a Node is deleted by hand'(lab, node) {
     lab.application.allow('outage');
-    const podRange = async (): Promise<unknown> => at(await nodeObject(lab, node), 'spec', 'podCIDR');
-    const before = await podRange();
-    await lab.witness.remove(`/api/v1/nodes/${node}`);
+    const cure = await deleteNode(lab, node);
 
-    const { code, text } = await lab.start(APPLY).ended;
-
-    // A controller manager that has not allocated a range yet hands out the same one again, which needs no reboot.
-    const isMoved = (await podRange()) !== before;
-    expect(code, text).toBe(isMoved ? 3 : 0);
-    if (isMoved) await runWithFollowUp(lab, APPLY, `reboot ${node}`);
+    await cure(APPLY);
   },
   async 'a Kubernetes upgrade, killed, and a restore of the backup from before it'(lab, node) {
     const [location, version] = [await backUp(lab), `v${KUBERNETES_VERSIONS.newer}`];

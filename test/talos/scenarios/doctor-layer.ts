@@ -11,7 +11,7 @@ import { addressOf, SITE } from '../cluster/site.ts';
 import type { Lab } from '../lab/lab.ts';
 import type { Scenario } from '../lab/scenario.ts';
 import { filter, kubectl, type Undo } from './doctor.ts';
-import { ADVICE, followAdvice, type DoctorFault } from '../lab/advice.ts';
+import { ADVICE, advisedCommands, deleteNode, followAdvice, type DoctorFault } from '../lab/advice.ts';
 
 interface Fault {
   /** Matches the first cause: its rule, nodes, message and evidence. */
@@ -88,13 +88,6 @@ const FAULTS: Readonly<Record<string, Fault>> = {
     cause: /^(address-taken|endpoint-down) .*Another machine.* the VIP/,
     make: takeVip,
   },
-  'node-deleted': {
-    advice: 'node-not-registered',
-    cause: /^node-not-registered cp-2:/,
-    async make(lab) {
-      await system(lab, 'delete', 'node/cp-2');
-    },
-  },
 };
 
 export const doctorLayer: Scenario = {
@@ -118,6 +111,11 @@ export const doctorLayer: Scenario = {
         expect.soft(reason, name).toBeUndefined();
       }
     }
+    const cure = await deleteNode(lab, 'cp-2');
+    await lab.wait(30_000);
+    const cause = await ask(lab, 'node-deleted', { cause: /^node-not-registered cp-2:/ });
+    expect(advisedCommands(cause, ADVICE['node-not-registered'])).toEqual([['ichor', 'apply']]);
+    await cure('apply --yes');
     expect.soft(await system(lab, 'get', 'pods,services,jobs,networkpolicies', '--selector=ichor.dev/probe')).toBe('');
   },
 };
