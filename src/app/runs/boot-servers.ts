@@ -8,8 +8,8 @@ import type { Timelines } from '../../netboot/boot/timeline.ts';
 import { readTimelines } from '../../netboot/boot/timeline-journal.ts';
 import type { Environment } from '../environment/environment.ts';
 
-/** All waiting steps of a run share one read in this time. */
-const READ_INTERVAL_MS = 10_000;
+/** All waiting steps of a run share one read in this time. It is well below the time between two reports of a wait, which would else be one behind. */
+const READ_INTERVAL_MS = 3_000;
 /** The test order must outlast the wait for it, since an order that is gone counts as served. */
 const TEST_ORDER_MS = 24 * 3_600_000;
 
