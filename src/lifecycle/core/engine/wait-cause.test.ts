@@ -19,10 +19,19 @@ test.each([
     endedAt: new Map([['w-1', endedAt]]),
   };
   const step = { id: 'node-ready/cp-1', kind: 'node-ready', node: 'cp-1', args: {}, estimateMs: 0, waitsFor: [] };
-  const causes = new WaitCauses({ clock: { now: () => now }, cluster: { nodes: [] } }, step, round);
+  const causes = new WaitCauses(
+    { clock: { now: () => now }, cluster: { nodes: [] } } as never,
+    step as never,
+    round as never,
+  );
   now = 80_000;
 
-  const cause = await causes.current({ nodes: ['cp-1'] }, { nodes: [] }, false, new AbortController().signal);
+  const cause = await causes.current(
+    { what: 'its Node', nodes: ['cp-1'] },
+    { nodes: [] } as never,
+    false,
+    new AbortController().signal,
+  );
 
   expect(cause?.rule).toBe(rule);
 });
