@@ -1,4 +1,4 @@
-/** Decides whether a boot server opens the secrets, and stands in for the parts that need them (docs/design/36-the-machine-tries-its-disk.md). */
+/** A standalone boot server opens the secrets only if it is armed. Without them, it tracks no install and refuses every order. */
 import { IchorError } from '../../base/errors.ts';
 import type { Standalone } from '../../netboot/boot/decider.ts';
 import type { Cluster } from '../../spec/model.ts';
