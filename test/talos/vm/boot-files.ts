@@ -38,10 +38,13 @@ const MODULES = `virtio_pci virtio_scsi sd_mod sr_mod virtio_net virtio_rng loop
 const ARGUMENTS =
   'talos.platform=metal console=ttyS0 printk.devkmsg=on slab_nomerge pti=on selinux=0 apparmor=0 oops=panic loglevel=5 talos.dashboard.disabled=1 talos.auditd.disabled=1';
 
-/** Talos demands that the first `pti` is on, and Linux follows the last. */
+/**
+ * Talos demands that the first `pti` is on, and Linux follows the last. Linux avoids `cmpxchg16b`: under QEMU 7.2, its allocator's retry after
+ * that instruction can find garbage in EFLAGS, which ends in a double fault.
+ */
 const FOR_EMULATION =
   'pti=off mitigations=off init_on_alloc=0 audit=0 nokaslr preempt=none nowatchdog cryptomgr.notests no_timer_check tsc=reliable ' +
-  'lsm=yama cgroup.memory=nokmem,nosocket randomize_kstack_offset=off hardened_usercopy=off';
+  'lsm=yama cgroup.memory=nokmem,nosocket randomize_kstack_offset=off hardened_usercopy=off clearcpuid=cx16';
 
 /** Context switches take half of an emulated processor. Every process inherits the timer slack of PID 1. Secure Boot locks debugfs. */
 const FEWER_SWITCHES = `mount -t debugfs debugfs /sys/kernel/debug
