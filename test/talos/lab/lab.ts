@@ -189,6 +189,14 @@ export class Lab {
     return outcome;
   }
 
+  /** Restores the file after a failed run that left the nodes as they were. At most that run's closing probe is still due. */
+  async revertTo(file: ClusterFile): Promise<void> {
+    this.write(file);
+    const { events } = await this.ichor('apply --yes');
+    const steps = events.flatMap((event) => (event.kind === 'plan' ? event.plan.steps : []));
+    expect(steps.filter(({ impact }) => impact !== 'none')).toEqual([]);
+  }
+
   /** Runs a command that cannot succeed until it names the cause, and then presses Ctrl-C. */
   async ichorUntil(words: string, cause: RegExp, withinMs = 180_000): Promise<Outcome> {
     const run = this.start(words);

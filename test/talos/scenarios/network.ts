@@ -89,7 +89,7 @@ function fallingBack(name: string, subject: string, change: (file: ClusterFile) 
           nameservers: SITE.nameservers,
           gateways: new Set([SITE.gateway]),
         });
-      lab.write(good);
+      await lab.revertTo(good);
     },
   };
 }

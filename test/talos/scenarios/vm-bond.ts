@@ -54,10 +54,7 @@ export const singleBond: Scenario = {
     await awaitReady(lab);
     // The cut outlasts the relays' connections, so Kubernetes' components start again.
     await lab.eventually(() => expectServed(lab).then(() => expectHealthy(lab)), 600_000);
-    // If the file names an image for test pods, the failed run still owes its closing probe.
-    const { events } = await lab.ichor('apply --yes');
-    const steps = events.flatMap((event) => (event.kind === 'plan' ? event.plan.steps : []));
-    expect(steps.filter(({ impact }) => impact !== 'none')).toEqual([]);
+    await lab.revertTo(good);
     expect(lab.vm.boots()).toBe(boots);
   },
 };

@@ -93,6 +93,7 @@ export const vmFailingInstaller: Scenario = {
     const refused = await lab.ichor('rollback vm-1 --yes --confirm downgrade:vm-1/config', 4);
     expect(refused.text).toContain('installer');
     expect(refused.text).not.toMatch(/never upgraded|step-progress/);
+    await lab.revertTo(file);
     expect(await runningImage(lab)).toEqual(image);
     expect(lab.vm.boots()).toBe(boots);
   },
