@@ -20,6 +20,9 @@ const OPEN = 'limits: { windows: [{ hours: "00:00-24:00", timezone: UTC }] }';
 /** Too short for an upgrade, whatever the time. */
 const CLOSED = 'limits: { windows: [{ hours: "03:00-03:01", timezone: UTC }] }';
 
+/** The budget's name alone could come from a refusal, before any node is cordoned. */
+const BLOCKED_DRAIN = 'to go; default/db';
+
 const TOKEN = 'the-token-of-this-test';
 const PATIENCE_MS = 400_000;
 
@@ -107,15 +110,29 @@ async function withKubernetes<T>(task: (session: KubernetesSession) => Promise<T
   return task(session).finally(() => session.close());
 }
 
-/** A pod on each worker, and a budget that lets so many of them go. With none, a drain lasts. */
-function allowEvictions(maxUnavailable: number): Promise<void> {
+/**
+ * A pod on each worker, and a budget that lets so many of them go. With none, a drain lasts. A third pod is Pending and uses up the budget,
+ * since the plan refuses a budget that can never allow an eviction.
+ */
+function allowEvictions(count: number): Promise<void> {
+  const maxUnavailable = count + 1;
   const selector = { matchLabels: { app: 'db' } };
   const template = {
     metadata: { labels: { app: 'db' } },
     spec: { containers: [{ name: 'a', image: 'example.org/a:1' }] },
   };
   const metadata = { name: 'db', namespace: 'default' };
+  const labels = { app: 'db', part: 'spare' };
+  const spare = {
+    replicas: 1,
+    selector: { matchLabels: labels },
+    template: { metadata: { labels }, spec: { ...template.spec, nodeSelector: { zone: 'none' } } },
+  };
   const objects: [string, Manifest][] = [
+    [
+      'deployments',
+      { apiVersion: 'apps/v1', kind: 'Deployment', metadata: { ...metadata, name: 'spare' }, spec: spare },
+    ],
     ['deployments', { apiVersion: 'apps/v1', kind: 'Deployment', metadata, spec: { replicas: 2, selector, template } }],
     [
       'poddisruptionbudgets',
@@ -124,10 +141,14 @@ function allowEvictions(maxUnavailable: number): Promise<void> {
   ];
   return withKubernetes(async (session) => {
     for (const [plural, object] of objects)
-      await session.objects.apply({ apiVersion: object.apiVersion, plural, ...metadata }, object, {
-        manager: 'test',
-        force: true,
-      });
+      await session.objects.apply(
+        { apiVersion: object.apiVersion, plural, ...metadata, name: object.metadata.name },
+        object,
+        {
+          manager: 'test',
+          force: true,
+        },
+      );
   });
 }
 
@@ -205,7 +226,7 @@ test('an upgrade without a window is held, with the command for a person', async
 test('a process that is stopped during a drain gives the node back, and the commit has not failed', async () => {
   await allowEvictions(0);
   push('v1.13.8', OPEN);
-  await says('default/db');
+  await says(BLOCKED_DRAIN);
 
   const { code } = await stop('SIGTERM');
 
@@ -214,7 +235,7 @@ test('a process that is stopped during a drain gives the node back, and the comm
 
 test('the next process goes on with that commit, and leaves the node cordoned when it is killed', async () => {
   watch = start();
-  await says('default/db');
+  await says(BLOCKED_DRAIN);
 
   await stop('SIGKILL');
 
