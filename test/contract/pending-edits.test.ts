@@ -2,7 +2,7 @@
 import { beforeAll, expect, test } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { healthOf } from '../../src/app/views/health.ts';
-import { problemsOf } from '../../src/app/watch/problems.ts';
+import { canResolveProblem, problemsOf } from '../../src/app/watch/problems.ts';
 import { findPendingEdits } from '../../src/lifecycle/core/plan/find-pending-edits.ts';
 import { operatorWorld, type OperatorWorld } from '../support/example-world.ts';
 import { merged } from '../support/key-files.ts';
@@ -160,11 +160,13 @@ test.for(EDITS.filter(([, rule]) => rule?.startsWith('volume-')))(
 
 test.each(['worker', 'controlplane'])('a watch raises no alert but Drift for a new %s', async (role) => {
   const status = await statusOf(fileWith(`nodes: { extra: { role: ${role}, ${NEW_NODE} } }`));
+  const state = { file: 'cluster.yaml', reports: {}, poll: { ...status, certificates: [] } } as never;
 
-  const problems = problemsOf({ file: 'cluster.yaml', reports: {}, poll: { ...status, certificates: [] } } as never);
+  const problems = problemsOf(state);
 
   expect(status.evidence.pending?.newNodes).toEqual(['extra']);
   expect(problems.filter(({ name }) => name !== 'Drift')).toEqual([]);
+  expect(canResolveProblem(state, { name: 'NodeDown', node: 'extra', severity: 'critical', summary: '' })).toBe(true);
 });
 
 test('a removed control plane is said once', async () => {

@@ -149,12 +149,23 @@ describe.skipIf(isSkipped)('the web view in Chromium', () => {
     await inspect('run-done');
   });
 
-  test('the overview reports the node that is off once, and fits one screen', async () => {
+  test('a node that is not installed yet is a pending change, and no longer down', async () => {
     await go('clusters/home');
 
     // The last observation may be from the middle of the run above, with that run's notes.
     await see('1 of 2 nodes ready');
     await see(/\d+ steps to run/);
+    await see(/^healthy$/);
+    await expect.poll(() => fold('Alerts').textContent(), { timeout: 240_000 }).toMatch(/^(?!.*critical).*Driftw-1/);
+  });
+
+  test('the overview reports the node that is off once, and fits one screen', async () => {
+    await simulator.command({ machine: 'w-1', power: 'on' });
+    expect(await sandbox.run(['apply', '--yes', '--world', simulator.world])).toMatchObject({ code: 0 });
+    await see('2 of 2 nodes ready');
+    await simulator.command({ machine: 'w-1', power: 'off' });
+
+    await see('1 of 2 nodes ready');
     await see('VIP 10.0.4.100 on cp-1');
     await see('1 of 1 healthy');
     await fold('Doctor').getByText('no further problem').waitFor();

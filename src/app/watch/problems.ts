@@ -66,6 +66,8 @@ export function canResolveProblem(
   const seen = node === undefined ? undefined : nodeIn(result.observation, node);
   // The node was removed from the file.
   if (node !== undefined && seen === undefined) return true;
+  // Before the cluster existed, a node that is not installed yet counted as down.
+  if (name === 'NodeDown' && node !== undefined && isNewNode(result, node)) return true;
   const isUp = seen === undefined ? !isUnreachable(result) : seen.reached.kind === 'secure';
   if (name === 'BundleOutdated')
     return controlPlanes(result.spec).some(
