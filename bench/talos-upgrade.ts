@@ -65,6 +65,12 @@ async function measure(cluster: RealCluster): Promise<readonly BenchResult[]> {
     against('its health check passes', theirs.healthyMs),
     { ...against('a pod resolves a name', theirs.resolvedMs), limit: { atMost: 1.1 } },
     ...ours.parts,
+    {
+      name: "the new version's boot, until Talos has started its services",
+      value: ours.bootMs,
+      unit: 'ms',
+      detail: `${seconds(theirs.bootMs)} with talosctl`,
+    },
   ];
 }
 
@@ -110,7 +116,10 @@ function partsOf(events: readonly RunEvent[], start: number, end: number): reado
 }
 
 /** Each side gets a boot of its own: an emulator that has run before has translated much of the code already. */
-async function fromSnapshot<T>(cluster: RealCluster, upgrade: () => Promise<T>): Promise<T> {
+async function fromSnapshot<T>(
+  cluster: RealCluster,
+  upgrade: () => Promise<T>,
+): Promise<T & { readonly bootMs: number }> {
   await cluster.kill(VM.name);
   cluster.vm.restoreSnapshot(SNAPSHOT);
   await cluster.start(VM.name);
@@ -121,7 +130,13 @@ async function fromSnapshot<T>(cluster: RealCluster, upgrade: () => Promise<T>):
   await requireTalos(cluster, OLDER);
   const result = await upgrade();
   await requireTalos(cluster, NEWER);
-  return result;
+  return { ...result, bootMs: lastBootMs(cluster) };
+}
+
+/** After a kexec the emulator may stall for minutes, whichever program has asked for it. This shows how much of a difference is due to that. */
+function lastBootMs(cluster: RealCluster): number {
+  const boots = readFileSync(cluster.consoleOf(VM.name), 'utf8').matchAll(/([\d.]+)\] \[talos\] boot sequence: done/g);
+  return 1000 * Number([...boots].at(-1)?.[1]);
 }
 
 /** Like Ichor's probe, it starts a new pod on the pod network, past the scheduler. */
