@@ -16,6 +16,8 @@ test.each([
   ['for etcd, which has no watch stream', joinEtcd, { isFollowed: true }, 2_000],
   ['for Kubernetes, which has no watch stream', nodeReady, { isFollowed: true }, 1_000],
   ['where an action waits for its turn', joinEtcd, { isFollowed: true, mayAct: true }, 250],
+  ['for a quick node that boots', nodeReady, { awaitsBoot: true, pollMs: 20 }, 250],
+  ['for a slow node that boots', nodeReady, { awaitsBoot: true, pollMs: 500 }, 4_000],
 ])('the poll interval %s', (_, kind, pace, ms) => {
   expect(pauseMs(kind, { ...POLLED, ...pace })).toBe(ms);
 });

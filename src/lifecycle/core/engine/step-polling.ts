@@ -33,6 +33,8 @@ function awaitsControlPlane({ cluster }: Engine, { reads }: StepDefinition, step
 const MAX_PAUSE_MS = 5_000;
 /** A slower poll interval for upgrades and wipes, which take minutes and query every control plane on each poll. */
 const AWAY_PAUSE_MS = 1_500;
+/** During a reboot, the pause is this many times the last poll's duration: a node that answers slowly needs its processor for the boot. */
+const BOOT_BACKOFF = 8;
 /** The poll interval for steps that read etcd. Membership has no watch stream, although a promoted learner causes a health event. */
 const ETCD_PAUSE_MS = 2_000;
 /**
@@ -50,16 +52,18 @@ export interface PollTiming {
   readonly isFollowed: boolean;
   /** True if the step is waiting for its turn to act, which no stream reports. */
   readonly mayAct: boolean;
+  /** True if the step has rebooted its node, and the node answers. */
+  readonly awaitsBoot?: boolean;
 }
 
 /**
  * The poll interval: short after a change, then a tenth of the quiet time. It also grows with the poll's duration, so that polling a hundred
  * nodes does not overload them or this computer.
  */
-export function pauseMs(kind: StepDefinition, { quietMs, pollMs, isFollowed, mayAct }: PollTiming): number {
+export function pauseMs(kind: StepDefinition, { quietMs, pollMs, isFollowed, mayAct, awaitsBoot }: PollTiming): number {
   const pauses = [
     quietMs < 1_000 ? 250 : Math.max(500, quietMs / 10),
-    pollMs,
+    awaitsBoot === true ? BOOT_BACKOFF * pollMs : pollMs,
     kind.scope === 'node-and-control-planes' ? AWAY_PAUSE_MS : 0,
     isFollowed && !mayAct ? followedPauseMs(kind) : 0,
   ];

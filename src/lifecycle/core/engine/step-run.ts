@@ -433,8 +433,9 @@ export class StepRun {
     const feed = engine.observer.follow?.(namesInScope(engine, kind, step));
     const mayAct = kind.action !== undefined && this.#mayCall();
     const quietMs = monotonic(engine.clock) - this.#changedAt;
+    const awaitsBoot = ['reboot', 'upgrade'].includes(step.impact) && this.#acceptedCalls > 0 && !this.#isAway();
     const pause = Math.max(
-      pauseMs(kind, { quietMs, pollMs, mayAct, isFollowed: feed?.isComplete === true }),
+      pauseMs(kind, { quietMs, pollMs, mayAct, awaitsBoot, isFollowed: feed?.isComplete === true }),
       engine.minPauseMs?.(quietMs) ?? 0,
     );
     return waitForChange(engine.clock, { pauseMs: Math.min(pause, leftMs), feed }, signal);
