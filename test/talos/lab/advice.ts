@@ -113,6 +113,9 @@ export async function deleteNode(lab: Lab, node: string): Promise<(command: stri
     // A controller manager that has not allocated a range yet hands out the same one again, which needs no reboot.
     const isMoved = (await podRange()) !== before;
     expect(code, text).toBe(isMoved ? 3 : 0);
-    if (isMoved) await runWithFollowUp(lab, command, `reboot ${node}`);
+    if (!isMoved) return;
+    await runWithFollowUp(lab, command, `reboot ${node}`);
+    // A reboot ends when the API server serves. This also waits for the other static pods.
+    await lab.ichor('apply --yes');
   };
 }
