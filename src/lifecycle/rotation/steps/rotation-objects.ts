@@ -1,7 +1,7 @@
 /** The rotation steps that act inside Kubernetes: on bootstrap tokens, stored Secrets, workloads, and the CAs that extension API servers trust. */
 import { monotonic, sleep } from '../../../base/system.ts';
 import { catchCodes } from '../../../kubernetes/errors.ts';
-import { texts } from '../../../kubernetes/objects.ts';
+import { dropExtensionCas, pendingRootCa } from '../../../kubernetes/published-cas.ts';
 import type { ObjectAddress } from '../../../kubernetes/port.ts';
 import { podsNotRestarted, restartTier, TIERS } from '../../../kubernetes/restart-workloads.ts';
 import { splitCertificates } from '../../../pki/inspect.ts';
@@ -121,8 +121,10 @@ export const restartWorkloads = defineTask({
   needsApi: true,
   async run(secrets, context) {
     const { clock, signal, report } = context;
-    const stale = secrets.includes('kubernetes-ca') ? await namespaceWithOldCa(context) : undefined;
-    if (stale !== undefined) return `the new CA in the ConfigMap ${stale}/kube-root-ca.crt`;
+    const stale = secrets.includes('kubernetes-ca')
+      ? await pendingRootCa(requireKubernetes(context).objects, isOldCaOf(['kubernetes-ca'], context), { signal })
+      : undefined;
+    if (stale !== undefined) return stale;
     const mark = context.digest(changeOf(context, secrets.toSorted()[0] ?? '').next.key).slice(0, 12);
     for (const tier of TIERS) {
       const until = monotonic(clock) + ROLLOUT_MS;
@@ -144,49 +146,19 @@ function truncatedList(names: readonly string[]): string {
   return names.length <= 20 ? names.join(', ') : `${names.slice(0, 20).join(', ')} and ${names.length - 20} more`;
 }
 
-function isSameCertificate(one: string, other: string): boolean {
-  return splitCertificates(one).join('') === splitCertificates(other).join('');
+function isOldCaOf(secrets: readonly string[], context: StepContext): (pem: string) => boolean {
+  const old = new Set(secrets.map((id) => splitCertificates(decodePem(changeOf(context, id).old.crt ?? '')).join('')));
+  return (pem) => old.has(splitCertificates(pem).join(''));
 }
 
-/** Finds a namespace that still publishes the old CA. A pod restarted there would load the old CA again. */
-async function namespaceWithOldCa(context: StepContext): Promise<string | undefined> {
-  const old = decodePem(changeOf(context, 'kubernetes-ca').old.crt ?? '');
-  const selection = { apiVersion: 'v1', plural: 'configmaps', fieldSelector: 'metadata.name=kube-root-ca.crt' };
-  const all = await requireKubernetes(context).objects.list(selection, { signal: context.signal });
-  return all.find((one) => isSameCertificate(texts(one, 'data')['ca.crt'] ?? '', old))?.metadata.namespace;
-}
-
-const EXTENSION_TRUST = {
-  apiVersion: 'v1',
-  plural: 'configmaps',
-  namespace: 'kube-system',
-  name: 'extension-apiserver-authentication',
-};
-
-/**
- * Removes the old CA from the extension API servers' ConfigMap. API servers only append to it, so metrics-server and others would trust the
- * old CA until it expires.
- */
 export const dropExtensionTrust = defineTask({
   kind: 'drop-extension-trust',
   does: 'remove the old CA from the ConfigMap extension-apiserver-authentication',
   evidence: 'extension API servers no longer trust the old CA',
   outcome: NO_OUTCOME,
   needsApi: true,
-  async run(secrets, context) {
-    const [{ objects }, { signal }] = [requireKubernetes(context), context];
-    const oldCas = secrets.map((id) => decodePem(changeOf(context, id).old.crt ?? ''));
-    const found = await objects.get(EXTENSION_TRUST, { signal });
-    const changed = Object.entries(found === undefined ? {} : texts(found, 'data')).flatMap(([key, text]) => {
-      const all = key.endsWith('ca-file') ? splitCertificates(text) : [];
-      const kept = all.filter((one) => !oldCas.some((old) => isSameCertificate(one, old)));
-      return kept.length === all.length ? [] : [[key, kept.join('')] as const];
-    });
-    if (changed.length === 0) return undefined;
-    const part = { metadata: { resourceVersion: found?.metadata.resourceVersion }, data: Object.fromEntries(changed) };
-    await catchCodes(['world-moved'], objects.merge(EXTENSION_TRUST, part, { signal }), undefined);
-    return 'the ConfigMap extension-apiserver-authentication to lose the old CA';
-  },
+  run: (secrets, context) =>
+    dropExtensionCas(requireKubernetes(context).objects, isOldCaOf(secrets, context), { signal: context.signal }),
 });
 
 /**
