@@ -14,6 +14,8 @@ export interface SnapshotContents {
   readonly olderKubernetes?: string | undefined;
   /** The CA that pods trust, as PEM. */
   readonly kubernetesCa: string | undefined;
+  /** The CAs that extension API servers trust, as PEM. */
+  readonly extensionCas?: readonly string[];
   readonly nodes: readonly string[];
   /** The keys that current Secrets are encrypted with. */
   readonly secretKeys: readonly UsedKey[];
@@ -62,8 +64,10 @@ const SECRETS = '/registry/secrets/';
 const NODES = '/registry/minions/';
 const API_SERVERS = '/registry/pods/kube-system/kube-apiserver-';
 const ROOT_CA = '/registry/configmaps/kube-system/kube-root-ca.crt';
+const EXTENSION_CAS = '/registry/configmaps/kube-system/extension-apiserver-authentication';
+const CERTIFICATES = /-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----/g;
 const TOKENS = `${SECRETS}kube-system/bootstrap-token-`;
-const SUMMARIZED_PREFIXES = [SECRETS, NODES, API_SERVERS, ROOT_CA];
+const SUMMARIZED_PREFIXES = [SECRETS, NODES, API_SERVERS, ROOT_CA, EXTENSION_CAS];
 const ALARMS = [undefined, 'NOSPACE', 'CORRUPT'];
 
 export class ContentsReader {
@@ -110,6 +114,7 @@ export class ContentsReader {
       kubernetes: versions.at(-1),
       ...(versions[0] !== versions.at(-1) && { olderKubernetes: versions[0] }),
       kubernetesCa: under(ROOT_CA)[0]?.detail,
+      extensionCas: under(EXTENSION_CAS).flatMap(({ detail }) => detail?.match(CERTIFICATES) ?? []),
       nodes: namesUnder(NODES).toSorted(),
       secretKeys: [...tally(under(SECRETS).flatMap(({ detail }) => detail ?? []))].flatMap(([id, count]) => {
         const [provider = '', ...name] = id.split(':');
@@ -143,7 +148,7 @@ function detailOf(key: string, value: Buffer): string | undefined {
       .join(':');
   if (key.startsWith(API_SERVERS))
     return copied(/kube-apiserver[\w-]*:(v\d+\.\d+\.\d+)/.exec(value.toString('latin1'))?.[1]);
-  if (key !== ROOT_CA) return undefined;
+  if (key !== ROOT_CA && key !== EXTENSION_CAS) return undefined;
   return copied(/-----BEGIN CERTIFICATE-----[^]*-----END CERTIFICATE-----/.exec(value.toString('latin1'))?.[0]);
 }
 

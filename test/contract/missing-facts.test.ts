@@ -113,6 +113,8 @@ test('no unread fact of a healthy cluster gives a cause, an error in the plan, o
     from: '',
     hasAlarm: false,
     oldTokens: [],
+    hasOldRootCa: false,
+    oldExtensionCas: [],
     check: () => [],
     isRecovery: false,
   };

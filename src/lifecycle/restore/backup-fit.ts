@@ -14,6 +14,7 @@ import type { Finding } from '../../spec/finding.ts';
 import { configValues } from '../../talos/config-values.ts';
 import { effectiveConfig } from '../../talos/effective/effective-config.ts';
 import { secretsKeysIn } from '../../talos/secrets-keys.ts';
+import { textsIn } from './old-cas.ts';
 
 /** A control plane as it will be when etcd starts: with the config that it runs, or that it is about to get. */
 export interface ControlPlaneSetup {
@@ -67,10 +68,10 @@ function checkOwner({ path, contents }: BackupFacts, { node }: ControlPlaneSetup
 
 /** Collects all PEM or base64-encoded PEM certificates, with whitespace removed. */
 function certificatesIn(value: unknown): readonly string[] {
-  if (typeof value === 'object' && value !== null) return Object.values(value).flatMap(certificatesIn);
-  if (typeof value !== 'string') return [];
-  const pem = value.startsWith('LS0t') ? Buffer.from(value, 'base64').toString() : value;
-  return pem.startsWith('-----BEGIN CERTIFICATE') ? [pem.replaceAll(/\s/g, '')] : [];
+  return textsIn(value).flatMap((text) => {
+    const pem = text.startsWith('LS0t') ? Buffer.from(text, 'base64').toString() : text;
+    return pem.startsWith('-----BEGIN CERTIFICATE') ? [pem.replaceAll(/\s/g, '')] : [];
+  });
 }
 
 /** Checks the backup's etcd version. etcd can start only on data from its own minor version or the previous one. */

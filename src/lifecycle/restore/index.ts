@@ -8,6 +8,8 @@ import {
   rebootWatchers,
   refreshKubelet,
   revokeOldTokens,
+  revokeOldCas,
+  awaitRootCa,
 } from './steps/restore-steps.ts';
 
 export { recover, restore } from './restore-operation.ts';
@@ -20,4 +22,6 @@ export const RESTORE_STEPS: readonly StepDefinition[] = [
   nodeRejoined,
   clearRestoredAlarm,
   revokeOldTokens,
+  revokeOldCas,
+  awaitRootCa,
 ];

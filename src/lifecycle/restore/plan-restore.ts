@@ -12,16 +12,18 @@ import { wantedIp, type NodeSpec } from '../../spec/model.ts';
 import { kubernetesApi, planArrival } from '../bring-up/index.ts';
 import { planOf } from '../core/plan/finish-plan.ts';
 import type { Plan } from '../core/plan/plan.ts';
-import { requestConsent, draftOf, plannedStepIds, type Draft, type PlanInput } from '../core/step/draft.ts';
+import { requestConsent, draftOf, plannedStepIds, wasPlanned, type Draft, type PlanInput } from '../core/step/draft.ts';
 import { ESTIMATES_MS, rebootMs } from '../core/step/estimates.ts';
 import { addJoin, addRecovery, addReset, askToForget, controlPlanesOf, type ObservedNode } from './restore-etcd.ts';
 import { chooseWipedMember, type MemberChoice } from './wiped-member.ts';
 import {
+  awaitRootCa,
   clearRestoredAlarm,
   emptyEtcd,
   nodeRejoined,
   rebootWatchers,
   refreshKubelet,
+  revokeOldCas,
   revokeOldTokens,
 } from './steps/restore-steps.ts';
 import { requireFact } from '../../observe/facts/required-fact.ts';
@@ -35,6 +37,10 @@ export interface RestoreSource {
   readonly hasAlarm: boolean;
   /** The ids of bootstrap tokens in the backup that have since been rotated out. */
   readonly oldTokens: readonly string[];
+  /** The backup gives pods a Kubernetes CA that has since been rotated out. */
+  readonly hasOldRootCa: boolean;
+  /** The ids of rotated CAs that extension API servers trust in the backup. */
+  readonly oldExtensionCas: readonly string[];
   /** Checks the backup against the control planes that will run on it. Throws if it does not fit. */
   readonly check: (planes: readonly string[]) => readonly Finding[];
   /** True for `ichor recover`, which includes only nodes that need no further consent or repair. */
@@ -95,7 +101,8 @@ export function planRestore(input: PlanInput, backup: RestoreSource): Plan {
       seen.reached.kind === 'secure' &&
       (!backup.isRecovery || valueOf(seen.facts.stage)?.stage === 'running'),
   );
-  if (canRejoin) for (const { node } of started) addReady(draft, node);
+  if (canRejoin && backup.hasOldRootCa) addReadyWithNewCa(draft, first, started);
+  else if (canRejoin) for (const { node } of started) addReady(draft, node);
   rebootWorkers(draft, rebooted);
   draft.findings.push(...all.filter((one) => !includesNode([...started, ...rebooted], one)).map(skippedNodeFinding));
   return planOf(draft);
@@ -227,8 +234,8 @@ function emptyControlPlanes(draft: Draft, running: readonly ObservedNode[], firs
   for (const one of running) if (!includesNode(wiped, one)) addReboot(draft, one.node, resets);
 }
 
-/** Adds steps that remove stale state restored with the backup: the NOSPACE alarm and old bootstrap tokens. */
-function addRepairs(draft: Draft, { hasAlarm, oldTokens }: RestoreSource, first: NodeSpec): void {
+/** Adds steps that remove stale state restored with the backup: the NOSPACE alarm, old bootstrap tokens and old CAs. */
+function addRepairs(draft: Draft, { hasAlarm, oldTokens, oldExtensionCas }: RestoreSource, first: NodeSpec): void {
   const restored = [`recover-etcd/${first.name}`];
   if (hasAlarm)
     clearRestoredAlarm.add(draft, {
@@ -254,13 +261,57 @@ function addRepairs(draft: Draft, { hasAlarm, oldTokens }: RestoreSource, first:
       waitingFor: 'the old token to be deleted',
       estimateMs: ESTIMATES_MS.apply,
     });
+  if (oldExtensionCas.length > 0)
+    revokeOldCas.add(draft, {
+      args: { ids: oldExtensionCas },
+      because: 'the backup is from before a CA was rotated',
+      impact: 'live',
+      waitsFor: ['kubernetes-api'],
+      waitingFor: 'the old CAs to be removed',
+      estimateMs: ESTIMATES_MS.apply,
+    });
+}
+
+/**
+ * A pod that starts before the present CA is published cannot reach the API. Workers reboot only after that, and an erased
+ * node's kubelet first needs a certificate from the same controller manager. The other control planes are already up, and reboot again in turn.
+ * A rollout would not do: it misses bare pods, stalls on a lost node, and needs admission webhooks that may be among the broken pods.
+ */
+function addReadyWithNewCa(draft: Draft, first: ObservedNode, started: readonly ObservedNode[]): void {
+  const because = 'the backup is from before the Kubernetes CA was rotated';
+  awaitRootCa.add(draft, {
+    args: { controlPlane: nameOf(first) },
+    because,
+    waitsFor: ['kubernetes-api'],
+    waitingFor: 'the present CA in every namespace',
+    estimateMs: ESTIMATES_MS.restart,
+  });
+  const early = started.filter((one) => wasPlanned(draft, `reboot-watchers/${nameOf(one)}`));
+  let waitsFor = plannedStepIds(draft, ['await-root-ca', ...started.map((one) => `join-etcd/${nameOf(one)}`)]);
+  for (const { node } of early) {
+    rebootWatchers.add(draft, {
+      node: node.name,
+      item: 'ca',
+      args: { role: node.role, isForCa: true },
+      because,
+      impact: 'reboot',
+      waitsFor,
+      waitingFor: `${node.name} to reboot`,
+      estimateMs: rebootMs(node),
+    });
+    addReady(draft, node);
+    waitsFor = [`node-rejoined/${node.name}`];
+  }
+  for (const one of started) if (!includesNode(early, one)) addReady(draft, one.node);
 }
 
 /** Reboots up to `limits.maxUnavailable` workers at a time. */
 function rebootWorkers(draft: Draft, workers: readonly ObservedNode[]): void {
   for (const [index, { node }] of workers.entries()) {
     const earlier = workers[index - draft.input.cluster.limits.maxUnavailable];
-    if (earlier !== undefined)
+    const turn =
+      earlier === undefined ? plannedStepIds(draft, ['await-root-ca']) : [`node-rejoined/${nameOf(earlier)}`];
+    if (turn.length > 0)
       refreshKubelet.add(draft, {
         node: node.name,
         because: 'its kubelet has cached data from before the restore',
@@ -269,8 +320,7 @@ function rebootWorkers(draft: Draft, workers: readonly ObservedNode[]): void {
         waitingFor: `the kubelet of ${node.name} to restart`,
         estimateMs: ESTIMATES_MS.restart,
       });
-    const turn = earlier === undefined ? [] : [`refresh-kubelet/${node.name}`, `node-rejoined/${nameOf(earlier)}`];
-    addReboot(draft, node, ['kubernetes-api', ...turn]);
+    addReboot(draft, node, ['kubernetes-api', ...plannedStepIds(draft, [`refresh-kubelet/${node.name}`]), ...turn]);
     addReady(draft, node);
   }
 }
@@ -295,6 +345,7 @@ function addReady(draft: Draft, { name, role }: NodeSpec): void {
     waitsFor: plannedStepIds(draft, [
       'kubernetes-api',
       ...['wait-configured', 'join-etcd', 'reboot-watchers'].map((kind) => `${kind}/${name}`),
+      `reboot-watchers/${name}/ca`,
     ]),
     waitingFor: `${name} to be Ready`,
     estimateMs: ESTIMATES_MS.nodeReady,

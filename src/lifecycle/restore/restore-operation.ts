@@ -25,6 +25,7 @@ import { readMemberChoice, type MemberChoice } from './wiped-member.ts';
 import { planRestore, wipedMemberOf, type RestoreSource } from './plan-restore.ts';
 import { readRecoverySource, recoveryNote } from './recovery-source.ts';
 import { volumesAfterInstall } from '../volumes/index.ts';
+import { isOtherKubernetesCa, unknownCertificates } from './old-cas.ts';
 
 export interface RestoreFacts {
   /** The result of verifying the etcd database that will be restored. */
@@ -94,7 +95,9 @@ function planWith(
   { path, isRecovery }: Pick<RestoreSource, 'path' | 'isRecovery'>,
 ): Plan {
   const { contents } = look;
-  const isCurrent = (id: string): boolean => planes.some(({ config }) => config.includes(`${id}.`));
+  const { kubernetesCa, extensionCas = [] } = contents;
+  const configs = planes.map(({ config }) => config).filter((config) => config !== '');
+  const isCurrent = (id: string): boolean => configs.some((config) => config.includes(`${id}.`));
   const backup = { path: isUnsaved ? 'the surviving database' : path, contents };
   return planRestore(input, {
     path,
@@ -104,6 +107,8 @@ function planWith(
     from: isUnsaved ? 'of the surviving control planes' : sourceText(look),
     hasAlarm: contents.alarms.includes('NOSPACE'),
     oldTokens: contents.bootstrapTokens.some(isCurrent) ? [] : contents.bootstrapTokens,
+    hasOldRootCa: kubernetesCa !== undefined && configs.every((config) => isOtherKubernetesCa(kubernetesCa, config)),
+    oldExtensionCas: unknownCertificates(extensionCas, configs),
     check: (names) => [
       ...checkBackupFits(
         backup,

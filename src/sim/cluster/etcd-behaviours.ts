@@ -35,6 +35,12 @@ export const ETCD_BEHAVIOURS: readonly Behaviour[] = [
     source: ETCD_SERVICE + ' recoverFromSnapshot; recording 13-etcd-recover',
   },
   {
+    name: 'restored-ca',
+    what: 'After a restore across a CA rotation, kubelets that have a certificate start their pods before the present CA is published. Those pods reach no Service until their node reboots. Clients of Kubernetes 1.36 and later, which reload the CA after five minutes, are not simulated.',
+    mark: 'recorded',
+    source: 'the scenario rotate-three on Talos 1.14.1 with Kubernetes 1.37.3',
+  },
+  {
     name: 'etcd-snapshot',
     what: 'Snapshots and database files are bbolt files with the cluster version, the Nodes, the API servers, the root CA and encrypted Secrets. The end-stream fault truncates them with status OK, as a read error does on Talos.',
     mark: 'read in source',

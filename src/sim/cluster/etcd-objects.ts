@@ -7,6 +7,7 @@ import { xsalsa20poly1305 } from '@noble/ciphers/salsa.js';
 import { secretsKeysIn, type SecretsKey } from '../../talos/secrets-keys.ts';
 import type { ConfigFacts } from '../machine/config.ts';
 import type { KubernetesCluster } from './kubernetes.ts';
+import { extensionCas } from './secret-objects.ts';
 
 export type StoredObject = readonly [key: string, value: Buffer];
 
@@ -45,7 +46,14 @@ export function storedObjects(kubernetes: KubernetesCluster, facts: ConfigFacts 
     ];
   });
   const authority = Buffer.from(`k8s\0${facts.kubernetesCa?.crt ?? ''}`);
-  return [...stored, ['/registry/configmaps/kube-system/kube-root-ca.crt', authority]];
+  return [
+    ...stored,
+    ['/registry/configmaps/kube-system/kube-root-ca.crt', authority],
+    [
+      '/registry/configmaps/kube-system/extension-apiserver-authentication',
+      Buffer.from(`k8s\0${extensionCas(kubernetes)}`),
+    ],
+  ];
 }
 
 function clusterText({ documents }: ConfigFacts): string {

@@ -37,6 +37,7 @@ function failedServices(snapshot: ClusterSnapshot, pod: KubernetesObject): reado
   );
   const nodes = Object.values(snapshot.cluster.kubernetes.nodes);
   const machine = nodes.find(({ name }) => name === textAt(pod, 'spec', 'nodeName'))?.machine;
+  if (snapshot.world.machines[machine ?? '']?.run?.hasPodsWithOldCa) return ['service', 'dns'];
   return [...(hasProxy ? [] : ['service']), ...(hasServer && isDnsAddressServed(snapshot, machine) ? [] : ['dns'])];
 }
 

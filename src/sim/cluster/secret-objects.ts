@@ -1,9 +1,13 @@
 /** The objects that a control plane derives from its secrets: the bootstrap token's Secret and the CA ConfigMaps. */
 import { textAt, treeAt, type Tree } from '../machine/tree.ts';
-import { clusterOf, runOf, updateRun, type ClusterState, type Turn } from '../machine/turn.ts';
+import { clusterOf, runOf, startJob, updateRun, type ClusterState, type Turn } from '../machine/turn.ts';
 import { KINDS, type ObjectPath } from './kinds.ts';
 import { parseBody, write, writtenObject } from './written-objects.ts';
 import type { MachineView } from '../machine/view.ts';
+import type { KubernetesCluster } from './kubernetes.ts';
+
+const ROOT_CA = 'kube-root-ca.crt';
+const EXTENSION_TRUST = 'extension-apiserver-authentication';
 
 function pathOf(kindName: string, name: string, namespace = 'kube-system'): ObjectPath {
   const kind = KINDS.find((known) => known.kind === kindName);
@@ -35,7 +39,7 @@ export function publishSecrets(turn: Turn): void {
     write(turn, path, { how: 'merge', manager: 'kube-apiserver', body: JSON.stringify(object) });
   };
   const { bootstrapToken: token, ca } = secrets;
-  const authConfigMapPath = pathOf('ConfigMap', 'extension-apiserver-authentication');
+  const authConfigMapPath = pathOf('ConfigMap', EXTENSION_TRUST);
   const before = writtenObject(cluster, authConfigMapPath);
   if (
     token !== undefined &&
@@ -56,10 +60,31 @@ export function publishSecrets(turn: Turn): void {
     if (missing.length > 0) put(authConfigMapPath, { data: { [key]: known + missing.join('') } });
   }
   // The controller-manager leader publishes its issuing CA. In the simulator, the leader is the control plane whose name sorts first.
-  const root = pathOf('ConfigMap', 'kube-root-ca.crt');
   const isLeader = Object.keys(cluster.kubernetes.apiServers).toSorted()[0] === turn.name;
-  if (isLeader && ca !== undefined && textAt(writtenObject(cluster, root), 'data', 'ca.crt') !== ca.crt)
-    put(root, { data: { 'ca.crt': ca.crt } });
+  if (isLeader && ca !== undefined && publishedCa(cluster) !== ca.crt && !publishesRestoredCa(turn))
+    put(pathOf('ConfigMap', ROOT_CA), { data: { 'ca.crt': ca.crt } });
+}
+
+function publishedCa(cluster: ClusterState): string | undefined {
+  return textAt(writtenObject(cluster, pathOf('ConfigMap', ROOT_CA)), 'data', 'ca.crt');
+}
+
+/** A backup's CA stays published until the controller manager gets its Lease. Here that comes after the kubelets, the worse outcome of a real race. */
+export function holdRestoredCa(turn: Turn): void {
+  const cluster = clusterOf(turn);
+  const published = cluster && publishedCa(cluster);
+  if (published !== undefined && published !== runOf(turn).config?.facts.kubernetesCa?.crt)
+    startJob(turn, 'restored-lease', 4 * 60_000);
+}
+
+/** True while a pod that starts would read a CA that has been replaced. */
+export function publishesRestoredCa({ world }: Turn): boolean {
+  return Object.values(world.machines).some(({ jobs }) => 'restored-lease' in jobs);
+}
+
+/** The CAs of `extension-apiserver-authentication`, as one text. */
+export function extensionCas({ written }: KubernetesCluster): string {
+  return Object.values(treeAt(written[`v1 configmaps kube-system ${EXTENSION_TRUST}`], 'data')).join('');
 }
 
 /** The values of a Secret or ConfigMap may total at most 1 MiB. */

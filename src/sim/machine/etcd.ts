@@ -40,6 +40,7 @@ import {
   type Turn,
 } from './turn.ts';
 import { pullProblem } from './pull-problem.ts';
+import { holdRestoredCa } from '../cluster/secret-objects.ts';
 
 export interface BootstrapRequest {
   readonly recoverEtcd: boolean;
@@ -234,6 +235,7 @@ function beginCluster(turn: Turn, around: ClusterState): void {
       ? empty
       : { ...withKubeletsDown(restored, turn.now), apiServers: empty.apiServers, vips: empty.vips };
   updateCluster(turn, { ...before, etcd: bootstrapEtcd(before.etcd, member), kubernetes });
+  if (restored !== undefined) holdRestoredCa(turn);
   persistMembership(turn, before.id, member.id);
 }
 

@@ -112,6 +112,8 @@ const ACTIONS: Readonly<Record<string, (turn: Turn) => void>> = {
   'kube-scheduler': (turn) => staticPodStarted(turn, 'kube-scheduler'),
   'vip-claim': claimVip,
   'kube-vip': claimSharedAddress,
+  // The reconcile that follows every job publishes the CA.
+  'restored-lease': () => undefined,
   'node-register': nodeRegistered,
   cni: nodeNetworkReady,
 };

@@ -50,7 +50,7 @@ import {
   type Turn,
 } from './turn.ts';
 import { reconcileCertificateTrust } from './follow-secrets.ts';
-import { publishSecrets } from '../cluster/secret-objects.ts';
+import { publishesRestoredCa, publishSecrets } from '../cluster/secret-objects.ts';
 
 export function reconcile(turn: Turn): void {
   const { run } = machineOf(turn);
@@ -342,6 +342,9 @@ export function nodeRegistered(turn: Turn): void {
 function recordKubeletJoined(turn: Turn): void {
   updateRun(turn, { hasRegistered: true });
   const { installation } = machineOf(turn);
+  // A kubelet without a certificate starts no pod before the controller manager runs.
+  if (publishesRestoredCa(turn) && installation?.kubeletJoinedAt !== undefined)
+    updateRun(turn, { hasPodsWithOldCa: true });
   if (installation !== undefined) updateMachine(turn, { installation: { kubeletJoinedAt: turn.now, ...installation } });
 }
 

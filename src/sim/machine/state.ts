@@ -261,6 +261,8 @@ export interface Run {
   readonly etcdDirectory: boolean;
   /** The subnets on which etcd listens for peers, fixed when it started. Empty means all. */
   readonly etcdListensOn?: readonly string[];
+  /** Pods of this boot have read a CA that a backup brought back. kube-proxy is ready, but serves nothing. */
+  readonly hasPodsWithOldCa?: true;
   /** The database that EtcdRecover has stored for the next Bootstrap. */
   readonly recovery?: UploadedDatabase;
   readonly kubelet: 'down' | 'running' | 'healthy';

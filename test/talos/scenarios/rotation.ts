@@ -6,6 +6,7 @@ import { at, configMap, configMapPath, configOf, listAt } from '../lab/facts.ts'
 import type { Lab } from '../lab/lab.ts';
 import type { Scenario } from '../lab/scenario.ts';
 import { expectRestored, takeBackup } from './backups.ts';
+import { splitCertificates } from '../../../src/pki/inspect.ts';
 
 const SECRET = '/api/v1/namespaces/default/secrets/before-rotation';
 
@@ -23,17 +24,42 @@ export const rotateThree: Scenario = {
   minutes: 50,
   async run(lab) {
     const base = lab.file;
-    const location = await takeBackup(lab);
+    const location = await takeBackupThatDelaysControllers(lab);
     await lab.witness.put(configMapPath('too-late'), configMap('too-late'));
 
     await rotateEverything(lab, 'interrupt:all,overwrite:secrets');
+    const trusted = await extensionCas(lab);
     await lab.ichor(`restore ${location} --yes --confirm overwrite:etcd,erase:cp-1`);
 
+    expect(await extensionCas(lab)).toEqual(trusted);
     await expectRestored(lab);
     await expectPodsReady(lab);
     lab.write(base);
   },
 };
+
+/**
+ * After a restore, kubelets race the controller manager, which publishes the present CA. A long Lease in the backup lets the kubelets win
+ * every time, as they do in the simulator.
+ */
+async function takeBackupThatDelaysControllers(lab: Lab): Promise<string> {
+  if (!lab.isReal) return takeBackup(lab);
+  const hold = (holderIdentity: string, leaseDurationSeconds: number): Promise<unknown> => {
+    const patch = JSON.stringify({ spec: { holderIdentity, leaseDurationSeconds } });
+    return lab.witness.kubectl('patch', 'lease/kube-controller-manager', '--namespace=kube-system', '--patch', patch);
+  };
+  await hold('nobody', 120);
+  const location = await takeBackup(lab);
+  await hold('', 15);
+  return location;
+}
+
+async function extensionCas(lab: Lab): Promise<readonly (readonly string[])[]> {
+  const found = await lab.witness.get('/api/v1/namespaces/kube-system/configmaps/extension-apiserver-authentication');
+  return ['client-ca-file', 'requestheader-client-ca-file'].map((key) =>
+    splitCertificates(String(at(found, 'data', key))),
+  );
+}
 
 async function rotateEverything(lab: Lab, consents: string): Promise<void> {
   const metadata = { name: 'before-rotation', namespace: 'default' };

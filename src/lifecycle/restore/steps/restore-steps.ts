@@ -8,10 +8,15 @@ import { hasReportedInBoot } from '../../../observe/facts/kubernetes.ts';
 import { nodeIn, valueOf, type Observation } from '../../../observe/facts/observation.ts';
 import { nodeReady, type JoinArguments } from '../../bring-up/index.ts';
 import { whenIdle } from '../../core/step/admissions.ts';
-import { onNode } from '../../core/step/change-node.ts';
+import { onNode, openNode } from '../../core/step/change-node.ts';
 import { sendPower } from '../../core/step/node-power.ts';
-import { defineStep, done, due, pending, wait, type Judgement } from '../../core/step/step-kind.ts';
+import { defineStep, done, due, GO, pending, wait, type Admission, type Judgement } from '../../core/step/step-kind.ts';
 import type { ClusterStep, NodeStep, Step, Texts } from '../../core/step/step.ts';
+import { dropExtensionCas, pendingRootCa } from '../../../kubernetes/published-cas.ts';
+import { requireKubernetes } from '../../core/step/cluster-task.ts';
+import { NO_OUTCOME } from '../../core/step/outcome.ts';
+import { readRunningConfig } from '../../core/step/send-config.ts';
+import { certificateId, isOtherKubernetesCa } from '../old-cas.ts';
 
 /** Empties a member by making it leave etcd, which deletes only etcd's directory. A reset would also erase the node's images and local volumes. */
 export const emptyEtcd = defineStep<NodeStep>({
@@ -42,16 +47,19 @@ export const emptyEtcd = defineStep<NodeStep>({
  * Reboots a node to clear stale caches after a restore. Talos does not bump the restored revision, so API watchers silently keep their old
  * cache until they restart.
  */
-export const rebootWatchers = defineStep<NodeStep<{ role?: string }>>({
+export const rebootWatchers = defineStep<NodeStep<{ role?: string; isForCa?: true }>>({
   kind: 'reboot-watchers',
   scope: 'node',
   reads: ['stage', 'bootId'],
   deadlineMs: 30 * 60_000,
   traits: () => ({ sharesOutage: true, drains: false }),
-  describe: ({ node }) => `reboot ${node}, so that its kubelet and pods forget the replaced data`,
+  describe: ({ node, args }) =>
+    args.isForCa
+      ? `reboot ${node} again, so that its pods read the present Kubernetes CA`
+      : `reboot ${node}, so that its kubelet and pods forget the replaced data`,
   // The outage of the control planes lasts longer, and `recover-etcd` names it.
   outcome: ({ args }) => ({
-    does: ['reboot without a drain'],
+    does: [args.isForCa ? 'reboot again for the rotated CA' : 'reboot without a drain'],
     unavailable: args.role !== 'controlplane' && 'every pod on each worker, while it reboots',
   }),
   judge({ node }, observation, before) {
@@ -126,7 +134,7 @@ export const revokeOldTokens = defineStep<ClusterStep<{ ids: Texts }>>({
   describe: () => 'delete the earlier bootstrap token that came with the backup',
   judge: doneOnceCalled('no earlier bootstrap token of Talos is left'),
   action: {
-    admit: (_step, { kubernetes }) => (kubernetes.kind === 'read' ? { kind: 'go' } : wait('the Kubernetes API')),
+    admit: whenApiAnswers,
     async run({ args }, { kubernetes, signal }) {
       const objects = kubernetes?.()?.objects;
       if (objects === undefined) return { kind: 'retry', why: 'the Kubernetes API' };
@@ -142,8 +150,58 @@ export const revokeOldTokens = defineStep<ClusterStep<{ ids: Texts }>>({
   },
 });
 
+/** Ends the trust in rotated CAs that a backup gives back to metrics-server and other extension API servers. */
+export const revokeOldCas = defineStep<ClusterStep<{ ids: Texts }>>({
+  kind: 'revoke-old-cas',
+  scope: 'control-planes',
+  reads: [],
+  readsKubernetes: true,
+  deadlineMs: 10 * 60_000,
+  describe: () => 'remove the earlier CAs that came with the backup',
+  judge: doneOnceCalled('the ConfigMap extension-apiserver-authentication has no earlier CA'),
+  action: {
+    admit: whenApiAnswers,
+    async run({ args }, context) {
+      const isOld = (pem: string): boolean => args.ids.includes(certificateId(pem));
+      const why = await dropExtensionCas(requireKubernetes(context).objects, isOld, { signal: context.signal });
+      return why === undefined ? { kind: 'accepted' } : { kind: 'retry', why };
+    },
+  },
+});
+
+/** Waits for the controller manager to replace the backup's CA in every namespace. Most programs read it only at their start. */
+export const awaitRootCa = defineStep<ClusterStep<{ controlPlane: string }>>({
+  kind: 'await-root-ca',
+  scope: 'control-planes',
+  reads: [],
+  readsKubernetes: true,
+  deadlineMs: 15 * 60_000,
+  traits: () => ({ onlyWaits: true }),
+  describe: () => 'wait until Kubernetes gives pods the present CA',
+  outcome: () => NO_OUTCOME,
+  judge: doneOnceCalled(
+    'every namespace has the present CA',
+    'The data is restored. kube-controller-manager writes that ConfigMap, and its log says what stops it.',
+  ),
+  action: {
+    admit: whenApiAnswers,
+    async run({ args }, context) {
+      const node = await openNode(args.controlPlane, context);
+      if (node === undefined) return { kind: 'retry', why: `${args.controlPlane} to answer` };
+      const config = await readRunningConfig(node);
+      const isOld = (pem: string): boolean => isOtherKubernetesCa(pem, config);
+      const why = await pendingRootCa(requireKubernetes(context).objects, isOld, { signal: context.signal });
+      return why === undefined ? { kind: 'accepted' } : { kind: 'retry', why };
+    },
+  },
+});
+
+function whenApiAnswers(_step: Step, { kubernetes }: Observation): Admission {
+  return kubernetes.kind === 'read' ? GO : wait('the Kubernetes API');
+}
+
 /** Builds the judge for a call that is synchronous and idempotent. */
-function doneOnceCalled(evidence: string) {
+function doneOnceCalled(evidence: string, hint?: string) {
   return (step: Step, _observation: Observation, _before?: Observation, accepted = 0): Judgement =>
-    accepted === 0 ? due(step.waitingFor) : done(evidence);
+    accepted === 0 ? due(step.waitingFor, hint) : done(evidence);
 }
