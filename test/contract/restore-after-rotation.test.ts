@@ -27,3 +27,17 @@ test.each([
     expect(text.match(/\S+(?= step-done: it has rebooted)/g)?.toSorted()).toEqual(reboots);
   },
 );
+
+test('the wait for the new CA does not ask for the control planes that were given up', async () => {
+  const { lab } = await simulatedLab({ controlPlanes: 3, workers: 1 });
+  const location = await takeBackup(lab);
+  await lab.ichor('rotate kubernetes-ca --yes --confirm interrupt:kubernetes-ca,overwrite:secrets');
+  for (const node of ['cp-2', 'cp-3']) await lab.machines.erase(node, ['STATE', 'EPHEMERAL']);
+  await lab.wait(15_000);
+
+  const { text } = await lab.ichor(`restore ${location} --yes --confirm erase:cp-1,forget:cp-2,forget:cp-3`);
+
+  const waits = text.split('\n').filter((line) => line.includes('step-waiting'));
+  expect(waits.join('\n')).toContain('kube-root-ca.crt');
+  expect(waits.filter((line) => /cp-[23]/.test(line))).toEqual([]);
+});

@@ -18,6 +18,7 @@ import type { Step } from '../step/step.ts';
 import { DIAGNOSIS_PAUSE_MS, type Diagnoses } from './diagnoses.ts';
 import type { Wait } from './step-wait.ts';
 import type { DisruptionLog } from './disrupted-nodes.ts';
+import { consentToken } from '../consent/consent.ts';
 
 export interface WaitCause {
   readonly rule: string;
@@ -38,7 +39,7 @@ export interface RoundState {
   readonly endedAt: Map<string | undefined, number>;
 }
 
-type Tools = Pick<StepTools, 'cluster' | 'clock' | 'reach'>;
+type Tools = Pick<StepTools, 'cluster' | 'clock' | 'reach' | 'confirmed'>;
 
 /** A wait makes no progress once it has taken this long, and longer than its step's estimate. */
 export const STALLED_MS = 60_000;
@@ -95,7 +96,7 @@ export class WaitCauses {
     const isBehindSteps = wait.isQueued !== undefined && wait.nodes === undefined;
     if (isBehindSteps) this.#since = now;
     if (seen === undefined || isBehindSteps) return undefined;
-    const nodes = wait.nodes ?? nodesOfStep(this.#step, this.#tools.cluster);
+    const nodes = wait.nodes ?? this.#nodesOfStep(seen);
     const answering = wait.nodes ?? nodes.filter((name) => nodeIn(seen, name)?.reached.kind === 'secure');
     const hasActed = this.#hasActed(seen) && !isDue;
     await this.#followProblems(answering, signal);
@@ -116,6 +117,14 @@ export class WaitCauses {
         isFinal: deadEnd !== undefined,
       }
     );
+  }
+
+  /** A step of the cluster does not wait for a silent node that the user has given up. Advice to start that node could split etcd. */
+  #nodesOfStep(seen: Observation): readonly string[] {
+    const { cluster, confirmed } = this.#tools;
+    const isGivenUp = (name: string): boolean =>
+      nodeIn(seen, name)?.reached.kind !== 'secure' && confirmed.has(consentToken({ action: 'forget', subject: name }));
+    return nodesOfStep(this.#step, cluster).filter((name) => name === this.#step.node || !isGivenUp(name));
   }
 
   /** A machine that an earlier step has started is silent for as long as its firmware takes. */
