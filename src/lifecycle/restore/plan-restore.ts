@@ -273,7 +273,7 @@ function addRepairs(draft: Draft, { hasAlarm, oldTokens, oldExtensionCas }: Rest
 }
 
 /**
- * A pod that starts before the present CA is published cannot reach the API. Workers reboot only after that, and an erased
+ * A pod that starts before the new CA is published cannot reach the API. Workers reboot only after that, and an erased
  * node's kubelet first needs a certificate from the same controller manager. The other control planes are already up, and reboot again in turn.
  * A rollout would not do: it misses bare pods, stalls on a lost node, and needs admission webhooks that may be among the broken pods.
  */
@@ -283,7 +283,7 @@ function addReadyWithNewCa(draft: Draft, first: ObservedNode, started: readonly 
     args: { controlPlane: nameOf(first) },
     because,
     waitsFor: ['kubernetes-api'],
-    waitingFor: 'the present CA in every namespace',
+    waitingFor: 'the new CA in every namespace',
     estimateMs: ESTIMATES_MS.restart,
   });
   const early = started.filter((one) => wasPlanned(draft, `reboot-watchers/${nameOf(one)}`));

@@ -39,7 +39,7 @@ export const rotateThree: Scenario = {
 };
 
 /**
- * After a restore, kubelets race the controller manager, which publishes the present CA. A long Lease in the backup lets the kubelets win
+ * After a restore, kubelets race the controller manager, which publishes the new CA. A long Lease in the backup lets the kubelets win
  * every time, as they do in the simulator.
  */
 async function takeBackupThatDelaysControllers(lab: Lab): Promise<string> {

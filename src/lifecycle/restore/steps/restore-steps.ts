@@ -55,11 +55,11 @@ export const rebootWatchers = defineStep<NodeStep<{ role?: string; isForCa?: tru
   traits: () => ({ sharesOutage: true, drains: false }),
   describe: ({ node, args }) =>
     args.isForCa
-      ? `reboot ${node} again, so that its pods read the present Kubernetes CA`
+      ? `reboot ${node} again, so that its pods read the new Kubernetes CA`
       : `reboot ${node}, so that its kubelet and pods forget the replaced data`,
   // The outage of the control planes lasts longer, and `recover-etcd` names it.
   outcome: ({ args }) => ({
-    does: [args.isForCa ? 'reboot again for the rotated CA' : 'reboot without a drain'],
+    does: [args.isForCa ? 'reboot again for the new CA' : 'reboot without a drain'],
     unavailable: args.role !== 'controlplane' && 'every pod on each worker, while it reboots',
   }),
   judge({ node }, observation, before) {
@@ -157,8 +157,8 @@ export const revokeOldCas = defineStep<ClusterStep<{ ids: Texts }>>({
   reads: [],
   readsKubernetes: true,
   deadlineMs: 10 * 60_000,
-  describe: () => 'remove the earlier CAs that came with the backup',
-  judge: doneOnceCalled('the ConfigMap extension-apiserver-authentication has no earlier CA'),
+  describe: () => 'revoke the CAs that were rotated after the backup',
+  judge: doneOnceCalled('the ConfigMap extension-apiserver-authentication has no old CA'),
   action: {
     admit: whenApiAnswers,
     async run({ args }, context) {
@@ -177,11 +177,11 @@ export const awaitRootCa = defineStep<ClusterStep<{ controlPlane: string }>>({
   readsKubernetes: true,
   deadlineMs: 15 * 60_000,
   traits: () => ({ onlyWaits: true }),
-  describe: () => 'wait until Kubernetes gives pods the present CA',
+  describe: () => 'wait until Kubernetes gives pods the new CA',
   outcome: () => NO_OUTCOME,
   judge: doneOnceCalled(
-    'every namespace has the present CA',
-    'The data is restored. kube-controller-manager writes that ConfigMap, and its log says what stops it.',
+    'every namespace has the new CA',
+    'The data is restored. The log of kube-controller-manager says what keeps it from writing that ConfigMap, such as an admission webhook. Fix that, and then run `ichor reboot NODE` for each node that was not erased.',
   ),
   action: {
     admit: whenApiAnswers,
