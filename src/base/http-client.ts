@@ -19,6 +19,8 @@ export interface HttpCall {
   readonly path: string;
   readonly headers: Readonly<Record<string, string>>;
   readonly body?: string | undefined;
+  /** The value of an Upgrade header. The server is expected to decline, and the connection is not used again. */
+  readonly upgrade?: string | undefined;
   /** A longer response is truncated to about its last `keptBytes` bytes. */
   readonly keptBytes?: number;
   /** Called for the headers, and for each chunk of the body. */
@@ -59,7 +61,8 @@ export class HttpClient {
   }
 
   async send(call: HttpCall, signal: AbortSignal): Promise<HttpResponse> {
-    const { authority, keepsAlive = false } = this.#server;
+    const { authority } = this.#server;
+    const keepsAlive = this.#server.keepsAlive === true && call.upgrade === undefined;
     const connection = this.#idle.pop() ?? (await this.#create());
     const drop = (): void => this.#drop(connection);
     signal.addEventListener('abort', drop, { once: true });
@@ -111,16 +114,20 @@ export class HttpClient {
 }
 
 function exchange(client: Dispatcher, call: HttpCall, reset: boolean): Promise<HttpResponse> {
-  const { method, path, headers, body = null, keptBytes = Infinity, onData } = call;
+  const { method, path, headers, body = null, upgrade = null, keptBytes = Infinity, onData } = call;
   const chunks: Buffer[] = [];
   let size = 0;
   let head: Omit<HttpResponse, 'body'>;
   return new Promise((resolve, reject) => {
     client.dispatch(
-      { method, path, headers, body, reset, idempotent: false },
+      { method, path, headers, body, upgrade, reset, idempotent: false },
       {
         // undici detects the handler's API version by the presence of this method.
         onRequestStart: () => undefined,
+        onRequestUpgrade(_, status, _headers, socket) {
+          socket.destroy();
+          resolve({ status, reason: '', headers: {}, body: Buffer.alloc(0) });
+        },
         onResponseStart(_, status, received, reason = '') {
           head = {
             status,

@@ -46,6 +46,8 @@ export interface KubernetesSession {
   storageClasses(options?: KubernetesCallOptions): Promise<readonly StorageClass[]>;
   /** Resolves if the API server reaches the Node's kubelet and the kubelet reports healthy. */
   kubeletHealthy(node: string, options?: KubernetesCallOptions): Promise<void>;
+  /** Rejects if the API server cannot open a new connection to the kubelet. A firewall spares the open one that `kubeletHealthy` uses. */
+  dialKubelet?(node: string, options?: KubernetesCallOptions): Promise<void>;
   isAllowed(query: AccessQuery, options?: KubernetesCallOptions): Promise<boolean>;
   /** The output of the pod, read by its kubelet. */
   podLog(place: NamespacedName, options?: KubernetesCallOptions): Promise<string>;

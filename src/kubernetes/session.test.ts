@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import { createVirtualClock } from '../sim/virtual-clock.ts';
 import type { KubernetesCredentials } from './port.ts';
 import { createKubernetesConnector } from './session.ts';
+import { createInProcessKubernetesConnector } from './in-process.ts';
 
 const STALE = 'write tcp 10.0.4.12:10250: use of closed network connection';
 
@@ -18,4 +19,25 @@ test.each([
   const session = connector.connect({ host: '10.0.4.11', port: 6443 }, {} as KubernetesCredentials);
 
   expect(await session.kubeletHealthy('cp-2').then(() => 'healthy', String)).toContain(expected);
+});
+
+test.each([
+  [404, '404 page not found', 'reached'],
+  [400, 'this proxy takes no upgrades', 'reached'],
+  [500, 'error dialing backend: dial tcp 10.0.4.12:10250: connect: no route to host', 'no route to host'],
+  [undefined, 'silence', 'new-connection failed'],
+])('a new connection to a kubelet that ends with %s (%s) is judged: %s', async (status, body, expected) => {
+  const clock = createVirtualClock();
+  const connector = createInProcessKubernetesConnector(clock, {
+    send: () =>
+      new Promise((resolve) => {
+        if (status !== undefined) resolve({ status, body });
+      }),
+  });
+  const session = connector.connect({ host: '10.0.4.11', port: 6443 }, {} as KubernetesCredentials);
+
+  const verdict = session.dialKubelet?.('cp-2').then(() => 'reached', String);
+  await clock.advance(6_000);
+
+  expect(await verdict).toContain(expected);
 });

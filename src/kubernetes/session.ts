@@ -28,7 +28,7 @@ import type {
   ObjectQuery,
 } from './port.ts';
 import type { KubernetesRequest, KubernetesTransport, OpenTransport } from './transport.ts';
-import { messageOf } from '../base/errors.ts';
+import { IchorError, messageOf } from '../base/errors.ts';
 import type { ReadCache } from './read-cache.ts';
 
 /** Rebuilds each session over a cache. Kept beside the sessions, so that the port says nothing of requests. */
@@ -84,11 +84,28 @@ function createSession(
         parseAllowed,
         options,
       ),
+    dialKubelet: (node, options) => dialKubelet(exchange, node, options),
     ...reads(get, list),
     ...leaseCalls(send),
     objects: objectCalls(exchange),
     close: () => transport.close(),
   };
+}
+
+/**
+ * The API server dials anew for each upgrade, as for `kubectl exec` (apimachinery pkg/util/proxy/upgradeaware.go). The path does not exist, since
+ * the server logs an error if the kubelet declines with 200. Other failures say nothing of the kubelet: a proxy may refuse all upgrades.
+ */
+async function dialKubelet(exchange: Exchange, node: string, options?: KubernetesCallOptions): Promise<void> {
+  const request = {
+    method: 'GET',
+    path: `/api/v1/nodes/${node}/proxy/healthz/new-connection`,
+    upgrade: 'SPDY/3.1',
+  } as const;
+  await exchange(request, { statuses: [404], read: () => undefined }, options).catch((reason: unknown) => {
+    const isUnanswered = reason instanceof IchorError && ['deadline', 'interrupted'].includes(reason.code);
+    if (isUnanswered || messageOf(reason).includes('dial tcp')) throw reason;
+  });
 }
 
 type Get = <T>(path: string, parse: (body: string) => T, options?: KubernetesCallOptions) => Promise<T>;

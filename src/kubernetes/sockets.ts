@@ -56,7 +56,7 @@ export function openSockets(
   };
   const turns = new RequestLimiter();
   return {
-    async send({ method, path, body, contentType = 'application/json' }, signal, onProgress) {
+    async send({ method, path, body, upgrade, contentType = 'application/json' }, signal, onProgress) {
       // Resolve the address on every call: a simulated VIP can move while connections to its old holder stay open.
       const client = clientFor(dial());
       const headers = {
@@ -66,7 +66,7 @@ export function openSockets(
         ...(body !== undefined && { 'content-type': contentType }),
       };
       return turns.run(signal, onProgress, async (onData) =>
-        readReply(await client.send({ method, path, headers, body, onData }, signal)),
+        readReply(await client.send({ method, path, headers, body, upgrade, onData }, signal)),
       );
     },
     close: () => clients.forEach((client) => client.close()),

@@ -15,6 +15,8 @@ export interface KubernetesRequest {
   readonly body?: string;
   /** Default: `application/json`. For a PATCH it selects the patch type. */
   readonly contentType?: string;
+  /** The value of an Upgrade header. */
+  readonly upgrade?: string;
 }
 
 /** The accepted statuses and how to parse the reply. Any other status is an error. */

@@ -121,9 +121,13 @@ export async function readKubelets({
   const ready = (await list('nodes')).filter((node) => textAt(conditionOf(node, 'Ready'), 'status') === 'True');
   const limit = createLimiter(PARALLEL);
   const asked = ready.filter(({ metadata }) => !silentNodes.includes(metadata.name));
+  const options = { signal, timeoutMs: KUBELET_MS };
   const answers = asked.map(({ metadata: { name: node } }) =>
     limit
-      .run(() => session.kubeletHealthy(node, { signal, timeoutMs: KUBELET_MS }))
+      .run(async () => {
+        await session.kubeletHealthy(node, options);
+        await session.dialKubelet?.(node, options);
+      })
       .then(
         () => [],
         (reason: unknown) => [{ node, error: messageOf(reason) }],

@@ -86,7 +86,7 @@ export function describeDoctor(session: KubernetesSession): void {
 async function evidenceOf(session: KubernetesSession, rule: string): Promise<string> {
   const source = {
     // There are no kubelets.
-    session: { ...session, kubeletHealthy: async () => {} },
+    session: { ...session, kubeletHealthy: async () => {}, dialKubelet: async () => {} },
     signal,
     now: wallClock.now(),
     list: createLists(session.objects, {}),
