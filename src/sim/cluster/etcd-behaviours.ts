@@ -38,7 +38,7 @@ export const ETCD_BEHAVIOURS: readonly Behaviour[] = [
     name: 'restored-ca',
     what: 'After a restore across a CA rotation, kubelets that have a certificate start their pods before the new CA is published. Those pods reach no Service until their node reboots. Clients of Kubernetes 1.36 and later, which reload the CA after five minutes, are not simulated.',
     mark: 'recorded',
-    source: 'the scenario rotate-three on Talos 1.14.1 with Kubernetes 1.37.3',
+    source: 'seen on real Talos 1.14.1 with Kubernetes 1.37.3, in the scenario rotate-three',
   },
   {
     name: 'etcd-snapshot',
