@@ -176,7 +176,6 @@ export const awaitRootCa = defineStep<ClusterStep<{ controlPlane: string }>>({
   reads: [],
   readsKubernetes: true,
   deadlineMs: 15 * 60_000,
-  traits: () => ({ onlyWaits: true }),
   describe: () => 'wait until Kubernetes gives pods the new CA',
   outcome: () => NO_OUTCOME,
   judge: doneOnceCalled(
