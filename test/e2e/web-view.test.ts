@@ -198,6 +198,22 @@ describe.skipIf(isSkipped)('the web view in Chromium', () => {
     await inspect('fleet');
   });
 
+  test('a problem that has left the top of the page does not return as a finding of the doctor', async () => {
+    await go('clusters/home');
+    await fold('Doctor').getByText('no further problem').waitFor();
+
+    // The next observation has no problem, while the doctor's report is still cached.
+    onTestFinished(() => page.unrouteAll({ behavior: 'wait' }));
+    await page.route('**/api/clusters/home', async (route) => {
+      const response = await route.fetch({ headers: { ...route.request().headers(), 'if-none-match': '' } });
+      await route.fulfill({ json: { ...(await response.json()), notes: [] } });
+    });
+    await page.locator('.notes').getByText('w-1 does not answer').waitFor({ state: 'detached' });
+
+    expect(await fold('Doctor').innerText()).toContain('no further problem');
+    expect(await fold('Doctor').getAttribute('open')).toBeNull();
+  });
+
   test("a machine's markup stays text", async () => {
     await simulator.command({ machine: 'w-1', power: 'on' });
     await go('clusters/home/nodes/w-1');

@@ -31,7 +31,7 @@ function Diagnosis({ cluster, notes }: DiagnosisProps) {
   const live = useLive<DoctorView>(pathOf('clusters', cluster, 'doctor'), 10_000);
   const { data, problem } = live;
   const idOf = ({ rule, nodes }: CauseId): string => [rule, ...nodes].join(' ');
-  const reported = new Set(notes.flatMap(({ cause }) => (cause === undefined ? [] : idOf(cause))));
+  const reported = new Set([...notes.flatMap(({ cause }) => cause ?? []), ...(data?.reported ?? [])].map(idOf));
   const further = data?.causes.filter((cause) => !reported.has(idOf(cause))) ?? [];
   const known = data?.causes.filter((cause) => reported.has(idOf(cause))) ?? [];
   const noun = known.length > 0 ? 'further problem' : 'problem';

@@ -151,7 +151,7 @@ export class ViewApi {
       const evidence = await this.#withRequestTimeout(opened, `examining ${name}`, (host) =>
         examine(host, opened, opened.bundle),
       );
-      return doctorView(opened.environment.clock.now(), diagnose(evidence), [
+      return doctorView(opened.environment.clock.now(), poll, diagnose(evidence), [
         ...evidence.unread,
         ...notExamined(evidence.sources),
       ]);

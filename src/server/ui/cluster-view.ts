@@ -310,11 +310,17 @@ export function protectionView({ backups, certificates, causes, observation }: P
   };
 }
 
-export function doctorView(at: number, causes: readonly Cause[], unread: readonly string[]): DoctorView {
+export function doctorView(
+  at: number,
+  poll: PollResult,
+  causes: readonly Cause[],
+  unread: readonly string[],
+): DoctorView {
   const textOf = ({ nodes, message }: Fault): string =>
     nodes.length === 0 ? message : `${nodeNames(nodes)}: ${message}`;
   return {
     at,
+    reported: observedNotes(poll).flatMap(({ cause }) => cause ?? []),
     causes: causes.map((cause) => ({
       tone: cause.severity === 'error' ? 'bad' : 'warning',
       rule: cause.rule,

@@ -153,6 +153,8 @@ export interface PodsView {
 
 export interface DoctorView {
   readonly at: number;
+  /** The causes that the overview showed at that time. The report is cached, so it can outlast their notes. */
+  readonly reported: readonly CauseId[];
   readonly causes: readonly {
     readonly tone: Tone;
     readonly rule: string;
