@@ -1,18 +1,18 @@
 import { expect, test } from 'vitest';
 import { readPodProblems } from './static-pods.ts';
 
-const POD = 'kube-system/kube-apiserver-cp-1';
-
 function sourceWith(
   container: object,
   line = 'Error: unknown flag: --x',
   stage = 'running',
+  name = 'kube-apiserver',
 ): Parameters<typeof readPodProblems>[0] {
+  const pod = `kube-system/${name}-cp-1`;
   const session = {
     listResources: async () => [
-      { metadata: { id: POD }, spec: { stage, containerStatuses: [{ image: 'api:1', ...container }] } },
+      { metadata: { id: pod }, spec: { stage, containerStatuses: [{ image: 'api:1', ...container }] } },
     ],
-    containers: async () => [{ id: `${POD}:a`, name: 'kube-apiserver', pod: POD, isRunning: false }],
+    containers: async () => [{ id: `${pod}:a`, name, pod, isRunning: false }],
     logs: () => `${line}\n`.split('\n').map((text) => `2026-01-01T00:00:00Z stderr F ${text}`),
   };
   return Object.assign(Object.create(null), { session, options: {}, services: [{ id: 'etcd' }] });
@@ -47,6 +47,18 @@ test.each([
 
   expect(await after(2)).toEqual([]);
   expect(await after(8)).toHaveLength(1);
+});
+
+test.each([
+  ['kube-scheduler', 2, '', 0],
+  ['kube-controller-manager', 2, '', 0],
+  ['kube-scheduler', 6, '', 1],
+  ['kube-scheduler', 2, 'Error: unknown flag: --x', 1],
+  ['kube-apiserver', 2, '', 1],
+])('%s with %i restarts and the log "%s" has %i problems', async (...[name, restartCount, line, problems]) => {
+  const container = { restartCount, state: { waiting: { reason: 'CrashLoopBackOff' } } };
+
+  expect(await readPodProblems(sourceWith(container, line, 'running', name))).toHaveLength(problems);
 });
 
 test.each(['rebooting', 'shutting down'])('a pod that ends while its node is %s has not crashed', async (stage) => {

@@ -57,7 +57,10 @@ async function podProblem(source: ProblemSource, pod: Pod): Promise<NodeProblem 
   const log = await lastLines(source, pod.id);
   const refused = parseRefusal(log.at(-1) ?? '');
   const handover = refused === undefined ? log.findLast((text) => HANDOVER.test(text)) : undefined;
-  if (handover !== undefined && (pod.restartCount ?? 0) < HANDOVER_RESTARTS) return undefined;
+  // The controllers also restart in a healthy bootstrap. Without their log, only the count tells that from a crash loop.
+  const mayBeHandover =
+    log.length === 0 ? /^kube-(controller-manager|scheduler)$/.test(service) : handover !== undefined;
+  if (mayBeHandover && (pod.restartCount ?? 0) < HANDOVER_RESTARTS) return undefined;
   const line = handover ?? log.at(-1) ?? '';
   return {
     kind: 'crash',
