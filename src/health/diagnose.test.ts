@@ -102,6 +102,7 @@ describe('during a boot or a run', () => {
   const booting = (upMs: number) => facts({ stage: { stage: 'booting' }, starts: { apid: NOW - upMs } });
   const run = (nodes: unknown) => cluster({ run: { holder: 'apply', nodes } });
   const cordoned = (cordonedBy?: string) => inside('facts.kubernetesNode', { schedulable: false, cordonedBy });
+  const leftByTalos = inside('facts.kubernetesNode', { schedulable: false, isCordonedByTalos: true });
   const socket = (local: string) =>
     node(
       {
@@ -115,6 +116,7 @@ describe('during a boot or a run', () => {
   test.each<readonly [string, Change, Change, string]>([
     ['a Node that is not Ready', all(notReady, booting(60_000)), all(notReady, booting(3_600_000)), 'node-not-ready'],
     ['a cordon', all(run(['w-1']), cordoned('apply')), all(run('any'), cordoned()), 'node-cordoned'],
+    ['the cordon of a shutdown', all(run('any'), leftByTalos), leftByTalos, 'node-cordoned'],
     ['a node that is down', all(run(['w-1']), port('no-host')), all(run('any'), port('no-host')), 'node-down'],
     ['a dead socket', socket('10.0.4.100'), socket('10.0.4.12'), 'mtu-too-large'],
     [

@@ -8,7 +8,7 @@ import { RECORDS } from '../records.ts';
 /** The annotation's value is the Lease holder at the time of the cordon. */
 export const CORDONED_BY = RECORDS.cordonedBy.name;
 /** Talos uncordons a Node with this annotation when it boots (siderolabs/talos k8s/node_apply.go, ApplyCordoned). */
-const CORDONED_BY_TALOS = 'talos.dev/cordoned';
+export const CORDONED_BY_TALOS = 'talos.dev/cordoned';
 
 const nodeAddress = (name: string) => ({ apiVersion: 'v1', plural: 'nodes', name });
 

@@ -2,7 +2,7 @@
 import { KUBERNETES_API_PORT } from '../../base/kubernetes-port.ts';
 import { IchorError, messageOf } from '../../base/errors.ts';
 import { COMMANDS_DUE, GATES_DUE } from '../../kubernetes/gates/due-gates.ts';
-import { CORDONED_BY } from '../../kubernetes/drain/cordon.ts';
+import { CORDONED_BY, CORDONED_BY_TALOS } from '../../kubernetes/drain/cordon.ts';
 import { parsePreviousAddress } from '../../kubernetes/moved-node.ts';
 import { wantedIp } from '../../spec/model.ts';
 import {
@@ -210,6 +210,7 @@ export function observationOf(node: KubernetesNode): KubernetesNodeObservation {
       /NetworkPluginNotReady|cni plugin not initialized|cni config uninitialized/i.test(condition?.message ?? ''),
     schedulable: !node.unschedulable,
     ...(cordonedBy === undefined ? {} : { cordonedBy }),
+    ...(CORDONED_BY_TALOS in node.annotations && { isCordonedByTalos: true }),
     ...((GATES_DUE in node.annotations || COMMANDS_DUE in node.annotations) && { areGatesDue: true }),
     ...(formerPlace === undefined ? {} : { formerPlace }),
     ...(taints.length === 0 ? {} : { taints }),

@@ -575,6 +575,8 @@ export interface KubernetesNodeObservation {
   readonly schedulable: boolean;
   /** The Ichor run that cordoned the Node for a disruption. */
   readonly cordonedBy?: string;
+  /** Talos removes this cordon itself after a boot. */
+  readonly isCordonedByTalos?: true;
   /** A run has disrupted the node, and the node's gate checks or gate commands are still pending. */
   readonly areGatesDue?: true;
   /** The recorded installer. `installer.ts` decides whether the record is still valid. */

@@ -1,6 +1,7 @@
-import type { Rule } from '../../rule.ts';
+import type { Rule, Transition } from '../../rule.ts';
 import { onNodes } from '../../search.ts';
 import { conditional, cure } from '../../remedy.ts';
+import type { KubernetesNodeObservation } from '../../../observe/facts/observation.ts';
 
 export const nodeCordoned: Rule = {
   id: 'node-cordoned',
@@ -21,9 +22,7 @@ export const nodeCordoned: Rule = {
   find: onNodes(
     ({ facts: { kubernetesNode } }, { run }) =>
       kubernetesNode?.schedulable === false && {
-        // Talos cordons a node at shutdown, and uncordons it at the end of the next boot.
-        normalDuring:
-          kubernetesNode.cordonedBy === undefined ? ['boot'] : kubernetesNode.cordonedBy === run?.holder ? ['run'] : [],
+        normalDuring: normalTimes(kubernetesNode, run?.holder),
         remedy:
           kubernetesNode.cordonedBy === undefined
             ? ['Run ', cure('kubectl uncordon', kubernetesNode.name), '.']
@@ -32,3 +31,12 @@ export const nodeCordoned: Rule = {
       },
   ),
 };
+
+/** Talos cordons a node at shutdown, and uncordons it at the end of the next boot. That can be after it reports the node as ready. */
+function normalTimes(
+  { cordonedBy, isCordonedByTalos }: KubernetesNodeObservation,
+  holder?: string,
+): readonly Transition[] {
+  if (cordonedBy !== undefined) return cordonedBy === holder ? ['run'] : [];
+  return isCordonedByTalos ? ['boot', 'run'] : ['boot'];
+}
