@@ -5,6 +5,7 @@ import type { KubernetesSession, Manifest } from '../../src/kubernetes/port.ts';
 import { createInProcessNetwork } from '../../src/sim/transports/in-process.ts';
 import { operatorWorld, type OperatorWorld, operationOf, previewOn } from '../support/example-world.ts';
 import type { RunResult } from '../../src/lifecycle/core/runner/operation.ts';
+import { observationOf } from '../../src/observe/facts/kubernetes.ts';
 
 let home: OperatorWorld;
 let session: KubernetesSession;
@@ -210,11 +211,13 @@ describe('a worker that is rebooted', () => {
     const work = { verb: 'shutdown', node: 'w-1', force: false } as const;
     const result = await home.using((opened) => opened.run(operationOf(work), {}, new AbortController().signal));
     const off = await cordons();
+    const observed = (await home.clock.run(session.nodes())).map(observationOf);
     home.simulation.power('w-1', 'on');
     await home.apply();
 
     expect(result, result.message).toMatchObject({ exit: 0 });
     expect(off[1]).toEqual(['w-1', true, ['talos.dev/cordoned']]);
+    expect(observed.filter((one) => one.isCordonedByTalos).map((one) => one.name)).toEqual(['w-1']);
     expect(await cordons()).toEqual(OPEN);
   });
 });
