@@ -2,7 +2,18 @@
  * Parses YAML in linear time. Duplicate keys are found with a set, and pathological input (nested aliases, thousands of levels) gives an error
  * that names the limit.
  */
-import { isAlias, isMap, isPair, isScalar, isSeq, parseAllDocuments, parseDocument, YAMLParseError } from 'yaml';
+import {
+  CST,
+  Lexer,
+  isAlias,
+  isMap,
+  isPair,
+  isScalar,
+  isSeq,
+  parseAllDocuments,
+  parseDocument,
+  YAMLParseError,
+} from 'yaml';
 import type { Document, DocumentOptions, Node, ParseOptions, ScalarTag, SchemaOptions, Tags, YAMLMap } from 'yaml';
 
 /** The limits for one YAML file. Stated in docs/reference/behaviour/files-and-plans.md. */
@@ -48,6 +59,31 @@ const YAML_1_1_BOOLEAN: ScalarTag = {
 
 /** YAML as Kubernetes and Helm read it: `0400` is octal, and `yes` and `on` are true. */
 export const KUBERNETES_YAML: YamlOptions = { merge: true, customTags: (tags) => [OCTAL, YAML_1_1_BOOLEAN, ...tags] };
+
+/** Writes the key `*name:` as `*name :`. Go's parsers end an alias at the colon, while YAML 1.2 takes the colon as a part of its name. */
+export function withGoAliasKeys(text: string): string {
+  if (!/\*[\w-]+:(\s|$)/.test(text)) return text;
+  let result = text;
+  // Each key changes how the lines below it are read, so the search starts again.
+  for (let count = 0; count < MAX_ALIAS_KEYS; count += 1) {
+    const colon = colonOfAliasKey(result);
+    if (colon === undefined) break;
+    result = `${result.slice(0, colon)} ${result.slice(colon)}`;
+  }
+  return result;
+}
+
+const MAX_ALIAS_KEYS = 200;
+
+function colonOfAliasKey(text: string): number | undefined {
+  let [end, previous] = [0, ''];
+  for (const token of new Lexer().lex(text)) {
+    if (![CST.DOCUMENT, CST.FLOW_END, CST.SCALAR].includes(token)) end += token.length;
+    if (previous !== CST.SCALAR && /^\*[\w-]+:$/.test(token)) return end - 1;
+    previous = token;
+  }
+  return undefined;
+}
 
 /**
  * `customTags` that preserve the spelling of unquoted scalars when a file is edited. Talos reads `0600` as octal and `yes` as true. The

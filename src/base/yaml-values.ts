@@ -1,7 +1,7 @@
 /** Parses another tool's YAML to plain values. A mistake gets its position and never quotes the text, which may contain secrets. */
 import { visit, type Document } from 'yaml';
 import { describeYamlError, type Mistake } from './yaml-mistakes.ts';
-import { plainYaml, readYamlDocuments, type YamlOptions } from './yaml-text.ts';
+import { withGoAliasKeys, plainYaml, readYamlDocuments, type YamlOptions } from './yaml-text.ts';
 
 export interface YamlValues {
   /** One for each document. Empty if there is a mistake. */
@@ -16,7 +16,8 @@ export interface ValuesOptions extends YamlOptions {
   readonly convert?: (document: Document) => unknown;
 }
 
-export function readYamlValues(text: string, { convert = plainYaml, ...options }: ValuesOptions): YamlValues {
+export function readYamlValues(written: string, { convert = plainYaml, ...options }: ValuesOptions): YamlValues {
+  const text = withGoAliasKeys(written);
   const values: unknown[] = [];
   // The library would print a warning for `{{ … }}`, which is a map with a map as its key.
   for (const document of readYamlDocuments(text, { ...options, prettyErrors: false, logLevel: 'error' })) {

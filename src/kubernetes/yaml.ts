@@ -3,10 +3,10 @@
  * set different permissions.
  */
 import { parseAllDocuments, stringify, type Document } from 'yaml';
-import { KUBERNETES_YAML } from '../base/yaml-text.ts';
+import { withGoAliasKeys, KUBERNETES_YAML } from '../base/yaml-text.ts';
 
 export function kubernetesDocuments(text: string): readonly Document.Parsed[] {
-  const documents = parseAllDocuments(text, KUBERNETES_YAML);
+  const documents = parseAllDocuments(withGoAliasKeys(text), KUBERNETES_YAML);
   return [...documents];
 }
 

@@ -2,7 +2,7 @@
 import { merge } from '../base/merge.ts';
 import { fieldsOf, isRecord, type Fields } from '../base/record.ts';
 import { describeYamlError } from '../base/yaml-mistakes.ts';
-import { KUBERNETES_YAML, plainYaml, readYamlDocuments } from '../base/yaml-text.ts';
+import { withGoAliasKeys, KUBERNETES_YAML, plainYaml, readYamlDocuments } from '../base/yaml-text.ts';
 import { byRule } from '../reference/rules/rules.ts';
 import { originAt, type AssembleInput } from './assembly.ts';
 import type { Finding } from './finding.ts';
@@ -67,7 +67,7 @@ function documentsOf(
       : 'The path is relative to the file that names it.';
     return none({ ...byRule('file-not-found'), message, hint });
   }
-  const documents = readYamlDocuments(text, KUBERNETES_YAML);
+  const documents = readYamlDocuments(withGoAliasKeys(text), KUBERNETES_YAML);
   const [error] = documents.flatMap(({ errors }) => errors);
   if (error !== undefined) {
     const { line, column, message, hint } = describeYamlError(text, error);

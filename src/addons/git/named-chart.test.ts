@@ -73,3 +73,30 @@ test.each([
 ])('a name is refused: %s', (why, files) => {
   expect(() => find(files)).toThrow(why);
 });
+
+test('an alias may be a key, as in Go, and stays text within a block', () => {
+  const files = release('one', 'tag: 1.0.0');
+  files['one/release.yaml'] = `apiVersion: helm.toolkit.fluxcd.io/v2
+kind: HelmRelease
+metadata: { name: &app dns, namespace: one }
+spec:
+  chartRef: { kind: OCIRepository, name: *app }
+  values:
+    *app:
+      *app: |
+        *app: text
+    flow: { *app: "*app: text" }
+`;
+
+  expect(find(files).source.values).toEqual({ dns: { dns: '*app: text\n' }, flow: { dns: '*app: text' } });
+});
+
+test.each([
+  'dependsOn: [{ kind: HelmRelease, name: dns }]',
+  'resources: [{ kind: HelmRelease, metadata: { name: web }, spec: { dependsOn: [{ name: dns }] } }]',
+  'resourcesTemplate: "kind: HelmRelease\\nspec:\\n  dependsOn:\\n  - name: dns\\n"',
+])('a ResourceSet with %s is not blamed for a wrong namespace', (spec) => {
+  const files = { ...release('one', 'tag: 1.0.0'), 'set.yaml': `kind: ResourceSet # after dns\nspec: { ${spec} }` };
+
+  expect(() => find(files, { namespace: 'two' })).toThrow('Git has dns in the namespace one, not in two');
+});

@@ -25,6 +25,12 @@ export function findNamedChart(wanted: GitReference, repository: RepositoryChart
   const namesakes = all.filter(({ source }) => lastPathSegment(source.chart) === name);
   const isOnePlace = new Set(all.map(({ place }) => place)).size === 1;
   const [found, second] = isOnePlace && namesakes.length > 0 ? namesakes : all;
+  const [elsewhere] = found === undefined ? chartsNamed({ name }, repository) : [];
+  if (elsewhere !== undefined)
+    fail(
+      `Git has ${name} in the namespace ${elsewhere.source.namespace}, not in ${namespace} (${elsewhere.place})`,
+      'Correct the namespace of the item, or that of the release.',
+    );
   if (found === undefined)
     fail(
       `Git has no HelmRelease or Application ${[namespace, name].filter(Boolean).join('/')} with a chart`,

@@ -4,7 +4,7 @@ import type { Manifest } from '../../kubernetes/port.ts';
 import { argoCharts } from './argo-charts.ts';
 import { deploymentOf, type SyncBuild } from './deployment.ts';
 import { fluxCharts } from './flux-charts.ts';
-import { folderOf, hasUnknownForm, nameOf, unknownForm } from './held-chart.ts';
+import { DOCUMENT_START, documentsOf, folderOf, hasUnknownForm, nameOf, unknownForm } from './held-chart.ts';
 import type { GitChart, GitDocument, GitFiles, UnreadableFile } from './held-chart.ts';
 import { kustomizeCharts } from './kustomize-charts.ts';
 import { Kustomize } from './kustomize.ts';
@@ -92,9 +92,28 @@ export function withoutStubs<Chart extends GitChart>(namesakes: readonly Chart[]
 /** The ResourceSets of flux-operator that may generate a release of this name. Ichor evaluates no template. */
 export function generatorsOf(name: string, { deployed }: RepositoryCharts): readonly UnreadableFile[] {
   return [...deployed]
-    .filter(([, text]) => /^kind: ResourceSet\b/m.test(text) && text.includes('HelmRelease') && text.includes(name))
+    .filter(
+      ([, text]) =>
+        /^kind: ResourceSet\b/m.test(text) && text.split(DOCUMENT_START).some((part) => mayGenerate(part, name)),
+    )
     .map(([file]) => unknownForm(file, 'a ResourceSet'));
 }
+
+/** A release under `dependsOn` is only awaited. A template may take the name from the set's inputs. */
+function mayGenerate(document: string, name: string): boolean {
+  if (!/^kind: ResourceSet\b/m.test(document)) return false;
+  const [parsed] = documentsOf('', document);
+  const text =
+    parsed === undefined
+      ? document
+      : JSON.stringify(parsed.fields, (key, value: unknown) => {
+          if (key === 'dependsOn') return undefined;
+          return key === 'resourcesTemplate' ? String(value).replaceAll(DEPENDS_ON, '') : value;
+        });
+  return text.includes('HelmRelease') && text.includes(name);
+}
+
+const DEPENDS_ON = /^( *)dependsOn:.*(?:\n\1[ -].*)*/gm;
 
 /** Names one of several definitions. Clusters that share a base have the same place, and differ in the way there. */
 export function placeAmong(chart: GitChart, all: readonly GitChart[]): string {
