@@ -162,7 +162,7 @@ function assembleLifecycle(deps: DepsWithIssuer): Lifecycle {
   const status = createStatusReader(deps, observer, emit);
   const read = (operation: Operation, signal: AbortSignal, options?: ReadOptions): Promise<Reading> => {
     allowManyListeners(signal);
-    return readOperation(runDeps, operation, signal, options);
+    return readOperation(runDeps, operation, signal, { ...options, isPreview: true });
   };
   const plan = async (request: Parameters<typeof converge>[0], signal: AbortSignal, isForDrift = false) => {
     const reading = await read(converge(request), signal, { bundleGuard: reportGuard(), isForDrift });

@@ -106,6 +106,14 @@ describe('a worker that is rebooted', () => {
     });
   });
 
+  test('has its steps in a plan, since the run may be given the consent', async () => {
+    const { steps, findings } = await previewOn(home, { verb: 'reboot', node: 'w-2' });
+
+    expect(steps.map(({ id }) => id)).toContain('restart-node/w-2');
+    expect(findings.find(({ rule }) => rule === 'drain-budget')?.hint).toContain('refused before its first step');
+    expect(findings.filter(({ stops }) => stops !== undefined)).toEqual([]);
+  });
+
   test('stays as it is when an operator does not lift its budget; the budget is named, and the cordon taken back', async () => {
     await guard('db', 2, [{ apiVersion: 'example.org/v1', kind: 'Database', name: 'db', uid: 'db' }]);
     const before = boots(2);

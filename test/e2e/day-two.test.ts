@@ -131,7 +131,8 @@ test('one node gets an extension past a budget, which is named before and put ba
   });
   edit('S6Z21 } }', 'S6Z21 } }, image: { extensions: [iscsi-tools] }');
 
-  const plan = await ichor(4, 'plan');
+  const plan = await ichor(2, 'plan');
+  await ichor(4, 'apply --yes');
   const said = await ichor(0, 'apply --yes --confirm budget/default/db');
 
   expect(plan).toContain('--confirm suspend:budget/default/db');

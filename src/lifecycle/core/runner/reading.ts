@@ -45,6 +45,8 @@ export interface ReadOptions {
   readonly bundleGuard?: BundleGuard | undefined;
   /** The plan only measures drift, so it keeps its steps even if no run could take them. */
   readonly isForDrift?: boolean;
+  /** The plan is only shown, so its run may still be given consents. */
+  readonly isPreview?: boolean;
   /** Gets the events `observed` and `plan`. */
   readonly emit?: RunDeps['emit'];
 }
@@ -53,7 +55,7 @@ export async function readOperation<Facts>(
   deps: RunDeps,
   operation: Operation<Facts>,
   signal: AbortSignal,
-  { bundleGuard = operationGuard(deps, operation), emit = deps.emit, isForDrift = false }: ReadOptions = {},
+  { bundleGuard = operationGuard(deps, operation), emit = deps.emit, isForDrift = false, isPreview }: ReadOptions = {},
 ): Promise<Reading<Facts>> {
   const input = await readPlanInput(deps, operation, signal);
   const { observation } = input;
@@ -77,13 +79,24 @@ export async function readOperation<Facts>(
   const findings = [...drafted.findings, ...((await operation.readFindings?.(deps, drafted, signal, input)) ?? [])];
   if (!isForDrift) findings.push(...((await operation.checkFiles?.(deps, drafted, signal)) ?? []));
   findings.push(...(await readOverwrittenClaims(deps.tools, { observation, plan: drafted }, signal)));
-  const previewed = await withDrainFindings(deps.tools, { observation, plan: { ...drafted, findings } }, signal);
+  const drained = await withDrainFindings(deps.tools, { observation, plan: { ...drafted, findings } }, signal);
+  const previewed = isPreview && !operation.isUnattended ? withBudgetsOpen(drained) : drained;
   const plan = isForDrift
     ? previewed
     : await withWaitFindings(deps, { observation, plan: emptiedIfRefused(previewed) }, signal);
   const title = plan.steps.length === 0 ? undefined : (operation.goal ?? deps.headlineOf?.(plan, observation));
   emit({ kind: 'plan', plan, ...(title !== undefined && { title }) });
   return { input, facts, plan, note: operation.note?.(input, facts) };
+}
+
+/** A budget stops only a run without the consent to suspend it, so the plan keeps its steps, as for any other missing consent. */
+function withBudgetsOpen(plan: Plan): Plan {
+  const findings = plan.findings.map((finding) => {
+    const { stops, ...open } = finding;
+    if (finding.rule !== 'drain-budget' || stops === undefined) return finding;
+    return { ...open, hint: `${finding.hint} Otherwise the run is refused before its first step.` };
+  });
+  return { ...plan, findings };
 }
 
 /** Empties the plan if one of its findings, or an invariant, refuses its run. */
