@@ -10,6 +10,7 @@ import { createPatchReader } from '../spec/patch-facts.ts';
 import { patchedInstaller } from '../spec/patched-installer.ts';
 import { featureImage, featuresOf, type FeatureImageNeeds } from '../spec/node-features.ts';
 import { VANILLA_SCHEMATIC_ID } from '../talos/schematic/schematic.ts';
+import { patchedValues } from '../spec/patched.ts';
 
 /** The image from hardware, features and the person's own settings: features add extensions, arguments, modules and sysctls. */
 export function imageOf(cluster: Cluster, node: NodeSpec): ImagePlan {
@@ -178,10 +179,8 @@ function withFeatures(written: readonly string[], added: readonly string[]): rea
 
 /** The ExtensionServiceConfig names from features and patches. Always a list, because undefined would skip the lint rule. */
 function serviceConfigs(cluster: Cluster, node: NodeSpec): readonly string[] {
-  const patched = node.patches.flatMap(({ text }) =>
-    text.includes('ExtensionServiceConfig')
-      ? [...text.matchAll(/^name:\s*["']?([\w-]+)/gm)].map(([, name = '']) => name)
-      : [],
+  const patched = patchedValues(node).flatMap(({ kind, keys, text }) =>
+    kind === 'ExtensionServiceConfig' && keys[0] === 'name' ? text : [],
   );
   return [...featuresOf(cluster, node).flatMap(({ definition }) => definition.serviceConfigs ?? []), ...patched];
 }

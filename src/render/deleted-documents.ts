@@ -2,10 +2,11 @@
 import { fieldsOf, textField } from '../base/record.ts';
 import type { NodeSpec } from '../spec/model.ts';
 import { configValues } from '../talos/config-values.ts';
+import { patchedValues } from '../spec/patched.ts';
 
 /** True if any patch deletes a document or a field. */
 export function deletesAnything({ patches }: Pick<NodeSpec, 'patches'>): boolean {
-  return patches.some(({ text }) => DELETES.test(text));
+  return patchedValues({ patches }).some(({ keys, text }) => keys.at(-1) === '$patch' && text === 'delete');
 }
 
 /** The deleted document kinds, except any that a later patch adds again. */
@@ -17,5 +18,3 @@ export function deletedKinds(node: Pick<NodeSpec, 'patches'>): readonly string[]
   );
   return [...isDeleted].flatMap(([kind, is]) => (is ? (kind ?? []) : []));
 }
-
-const DELETES = /\$patch:\s*["']?delete/;

@@ -19,7 +19,8 @@ type Documents = readonly ConfigDocument[];
  */
 export function etcdFormForPatch(documents: Documents, patch: string, talos: string): Documents {
   if (!supportsEtcdDocuments(talos) || !/etcd/i.test(patch)) return documents;
-  const deletes = patch.includes('$patch') && configValues(patch)?.some(isEtcdDocument) === true;
+  const deletes =
+    configValues(patch)?.some((one) => isEtcdDocument(one) && JSON.stringify(one).includes('"$patch":')) === true;
   return convertDocuments(documents, deletes ? etcdAsDocuments : etcdAsFields, talos);
 }
 

@@ -2,11 +2,12 @@
  * Adapts legacy fields whose Talos 1.14 equivalent depends on the config being patched. Migrating the patch in isolation cannot handle these
  * fields.
  */
-import { parseAllDocuments, stringify } from 'yaml';
+import { isMap, parseAllDocuments, stringify } from 'yaml';
 import { fieldsOf } from '../base/record.ts';
 import type { WriteContext } from '../talos/values/write.ts';
 import type { ConfigDocument } from '../talos/values/document.ts';
 import { plainObjectOf } from '../talos/values/plain.ts';
+import { scalarsAsWritten } from '../base/yaml-text.ts';
 
 const SCHEDULING = ['allowSchedulingOnControlPlanes', 'allowSchedulingOnMasters'];
 const TAINT = 'node-role.kubernetes.io/control-plane';
@@ -18,8 +19,10 @@ export function adaptLegacyFields(
   context: WriteContext,
 ): string {
   if (!/allowSchedulingOn|install|stableHostname/.test(text)) return text;
-  const documents = [...parseAllDocuments(text)];
-  const legacy = documents.find((document) => document.errors.length === 0 && !document.has('kind'));
+  const documents = [...parseAllDocuments(text, { customTags: scalarsAsWritten })];
+  const legacy = documents.find(
+    (document) => document.errors.length === 0 && isMap(document.contents) && !document.has('kind'),
+  );
   if (legacy === undefined) return text;
   const { machine, cluster } = fieldsOf(legacy.toJS());
   // These fields migrate to a taint deletion, which Talos rejects if the taint is absent: on a worker, or with `scheduling: true`.

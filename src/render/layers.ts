@@ -22,6 +22,8 @@ import { installSetting } from './settings/install.ts';
 import { hostnameSetting, linkSetting, resolverSetting, timeSetting } from './settings/network.ts';
 import { registrationSetting } from './settings/registration.ts';
 import { volumeSettings } from './settings/volumes.ts';
+import { patchedValues } from '../spec/patched.ts';
+import { nodeMaskSetting } from './settings/node-masks.ts';
 
 export interface RenderInput {
   readonly cluster: Cluster;
@@ -48,11 +50,10 @@ export function layersOf(input: RenderInput): Layers {
   const { cluster, node, bundle } = input;
   const minor = releaseWithTables(node.talos).minor;
   const base = documentsFor(generateInput(cluster, node, bundle), node.role);
-  return { minor, base, settings: settingsOf(input, minor), patches: filledPatches(node, input.features) };
+  return { minor, base, settings: settingsOf(input, minor), patches: filledPatches(node, variablesIn(input.features)) };
 }
 
-function filledPatches({ patches }: NodeSpec, features: readonly ResolvedFeature[]): readonly Patch[] {
-  const variables = variablesIn(features);
+export function filledPatches({ patches }: NodeSpec, variables: ReadonlyMap<string, string>): readonly Patch[] {
   return variables.size === 0
     ? patches
     : patches.map((patch) => ({ ...patch, text: filledPatch(patch.text, variables) }));
@@ -85,6 +86,7 @@ export function settingsOf(input: RenderInput, minor: TalosMinor): readonly Sett
     ...volumeSettings(node),
     registrationSetting(node, minor),
     kubeletImageSetting(node, minor),
+    nodeMaskSetting(cluster, node, minor),
     ...clusterSettings(cluster, node, minor),
   ];
   return settings.filter((setting) => setting.fragments.length > 0);
@@ -95,9 +97,7 @@ export function settingsOf(input: RenderInput, minor: TalosMinor): readonly Sett
  * lacks.
  */
 function hasLinkDocuments(node: NodeSpec): boolean {
-  return node.patches.some(({ text }) =>
-    [...text.matchAll(/\bkind"?: *"?(\w+)/g)].some(([, kind = '']) => isLinkKind(kind)),
-  );
+  return patchedValues(node).some(({ kind }) => isLinkKind(kind));
 }
 
 /** Extra kubelet mounts need `machine.kubelet` instead of KubeletConfig. The image must then be set there, or Talos picks its own version. */

@@ -5,7 +5,7 @@
  */
 import { isAtLeastMinor } from '../catalog/version.ts';
 import { IchorError } from '../base/errors.ts';
-import type { NodeSpec } from '../spec/model.ts';
+import type { NodeSpec, Patch } from '../spec/model.ts';
 import { divideByRole } from '../talos/migrate/by-role.ts';
 import { migrateConfig } from '../talos/migrate/migrate.ts';
 import { excludesField } from '../talos/validate/rules/conflicts.ts';
@@ -13,6 +13,10 @@ import type { ConfigDocument } from '../talos/values/document.ts';
 import type { WriteContext } from '../talos/values/write.ts';
 import { deletedKinds, deletesAnything } from './deleted-documents.ts';
 import { adaptLegacyFields } from './fitted-patch.ts';
+import { isShadowed, withFieldsJoined } from './split-fields.ts';
+import { patchedValues } from '../spec/patched.ts';
+import { once } from '../base/once.ts';
+import { isEmptyYaml } from '../base/yaml-text.ts';
 
 /** A patch field, and the document kinds that can replace it. */
 export interface MovedField {
@@ -29,6 +33,7 @@ interface MigratedPatch {
   readonly fields: readonly MovedField[];
   /** Paths of the fields that lose data when migrated to documents. */
   readonly lossy: readonly string[];
+  readonly hasControlPlaneDocuments: boolean;
 }
 
 export class OlderPatches {
@@ -41,49 +46,70 @@ export class OlderPatches {
     this.#talos = talos;
   }
 
+  /** The patches as `adaptForNode` takes them, one for each of `patches`. */
+  prepare(patches: readonly Patch[]): readonly Patch[] {
+    return isAtLeastMinor(this.#context.minor, FIRST_DOCUMENT_MINOR) ? withFieldsJoined(patches) : patches;
+  }
+
   /**
-   * Converts a patch to fit `baseDocuments`, the documents it is applied to. A patch without conflicts is unchanged. Returns undefined if nothing in the
-   * patch applies to this node.
+   * Converts the patch at `index` to fit `baseDocuments`, the documents it is applied to. A patch without conflicts is unchanged. Returns
+   * undefined if nothing in the patch applies to this node.
    */
   adaptForNode(
-    written: string,
+    index: number,
     { role, patches }: Pick<NodeSpec, 'role' | 'patches'>,
     baseDocuments: readonly ConfigDocument[],
     asDocument?: FormChoice,
   ): string | undefined {
-    if (!isAtLeastMinor(this.#context.minor, FIRST_DOCUMENT_MINOR) || !/\b(?:machine|cluster)\b/.test(written))
-      return written;
-    const text = adaptLegacyFields(written, baseDocuments, this.#context);
+    const patch = patches[index];
+    if (patch === undefined || patch.text === '') return undefined;
+    if (!isAtLeastMinor(this.#context.minor, FIRST_DOCUMENT_MINOR)) return patch.text;
+    const hasFields = patchedValues({ patches: [patch] }).some(({ kind }) => kind === 'v1alpha1');
+    const text = hasFields ? this.#convert(patch, { role, patches }, baseDocuments, asDocument) : patch.text;
+    // A worker ignores the legacy API server fields, but rejects the equivalent documents.
+    const isDivided = role === 'worker' && (hasFields || patch.origin.layer.kind !== 'node');
+    const { all, controlPlanes } = isDivided ? divideByRole(text) : { all: text, controlPlanes: '' };
+    if (isEmptyYaml(all)) return undefined;
+    return controlPlanes === '' ? text : all;
+  }
+
+  #convert(
+    patch: Patch,
+    { role, patches }: Pick<NodeSpec, 'role' | 'patches'>,
+    baseDocuments: readonly ConfigDocument[],
+    asDocument?: FormChoice,
+  ): string {
+    const text = adaptLegacyFields(patch.text, baseDocuments, this.#context);
     // A deletion in any patch signals that the user wants to keep the legacy fields wherever Talos accepts them.
     const hasDeletions = deletesAnything({ patches });
     const deleted = deletedKinds({ patches });
-    const { text: whole, fields, lossy } = this.#read(text, []);
+    const { fields, lossy } = this.#read(text, []);
     const present = baseDocuments.map(({ documentKind }) => documentKind);
     const isTargetKept = ({ kinds }: MovedField): boolean => !kinds.some((kind) => deleted.includes(kind));
     const isReplaced = (field: MovedField): boolean =>
       isTargetKept(field) && field.kinds.some((kind) => kind.startsWith('Kube') && present.includes(kind));
-    // Other fields are migrated one by one, and only if they conflict with a document in the config or in a later, fully migrated patch.
+    const isMigratedWhole = (written: string): boolean => {
+      if (hasDeletions) return false;
+      const whole = this.#read(written, []);
+      return whole.fields.some(isReplaced) || (role === 'worker' && whole.hasControlPlaneDocuments);
+    };
+    // Other fields are migrated one by one, and only if a document in the config or in a fully migrated patch excludes or overrides them.
+    const migratedOthers = once(() => patches.filter((other) => other !== patch && isMigratedWhole(other.text)));
     const patchedKinds = (): readonly string[] =>
-      patches
-        .map((patch) => this.#read(patch.text, []).fields)
-        .flatMap((others) => (!hasDeletions && others.some(isReplaced) ? others.flatMap(({ kinds }) => kinds) : []));
+      [patch, ...migratedOthers()].flatMap((other) =>
+        isMigratedWhole(other.text) ? this.#read(other.text, []).fields.flatMap(({ kinds }) => kinds) : [],
+      );
+    const isOverridden = ({ path }: MovedField): boolean =>
+      migratedOthers().some((other) => isShadowed(path, patch, other, patches.indexOf(other) > patches.indexOf(patch)));
     const isRefused = (field: MovedField): boolean =>
       isTargetKept(field) &&
       !lossy.includes(field.path) &&
       [...present, ...patchedKinds()].some((kind) => excludesField(kind, field.path));
-    // A worker ignores the legacy API server fields, but rejects the equivalent documents.
-    const isDivided = !hasDeletions && role === 'worker' && divideByRole(whole).controlPlanes !== '';
-    const isMigrated = isDivided || (!hasDeletions && fields.some(isReplaced));
-    const unmigratedFields = fields.filter(
-      (field) => !(asDocument?.(field) ?? (isMigrated || isReplaced(field) || isRefused(field))),
-    );
-    if (!isDivided && unmigratedFields.length === fields.length) return text;
-    const { text: newer } = this.#read(
-      text,
-      unmigratedFields.map(({ path }) => path),
-    );
-    const all = isDivided ? divideByRole(newer).all : newer;
-    return all.trim() === '' ? undefined : all;
+    const isMigrated = isMigratedWhole(text);
+    const unmigrated = fields
+      .filter((one) => !(asDocument?.(one) ?? (isMigrated || isReplaced(one) || isRefused(one) || isOverridden(one))))
+      .map(({ path }) => path);
+    return unmigrated.length === fields.length ? text : this.#read(text, unmigrated).text;
   }
 
   #read(text: string, except: readonly string[]): MigratedPatch {
@@ -109,11 +135,12 @@ function migratePatch(text: string, talos: string, except: readonly string[]): M
         path,
         kinds: documents.map((title) => title.split(' ')[0] ?? ''),
       })),
+      hasControlPlaneDocuments: divideByRole(newer).controlPlanes !== '',
       lossy: notices.map(({ path }) => path).filter((path) => PARTLY_MIGRATED_FIELDS.includes(path)),
     };
   } catch (reason) {
     // An invalid patch is reported later, when it is applied.
-    if (reason instanceof IchorError) return { text, fields: [], lossy: [] };
+    if (reason instanceof IchorError) return { text, fields: [], lossy: [], hasControlPlaneDocuments: false };
     throw reason;
   }
 }

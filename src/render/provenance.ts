@@ -101,9 +101,10 @@ export function replay(input: RenderInput): Replay {
     recordLayer(specLayer(cluster, node, setting.from), patcher.apply(typed, patch).documents, { from: setting.from });
   }
   const older = new OlderPatches(node.talos, patcher.context);
-  for (const patch of layers.patches) {
+  const prepared = { role: node.role, patches: older.prepare(layers.patches) };
+  for (const [index, patch] of layers.patches.entries()) {
     const { documents } = withPatchErrors(patch, node, () => {
-      const text = older.adaptForNode(patch.text, node, typed);
+      const text = older.adaptForNode(index, prepared, typed);
       return text === undefined
         ? { documents: typed }
         : patcher.apply(etcdFormForPatch(typed, text, node.talos), patcher.load(text));

@@ -6,7 +6,7 @@ import { IchorError, messageOf } from '../base/errors.ts';
 import type { Cluster, NodeSpec, Patch } from '../spec/model.ts';
 import type { FeatureGate } from '../catalog/features/feature.ts';
 import { gatesOf, type ResolvedFeature } from '../spec/node-features.ts';
-import { filledPatch, variablesIn } from '../spec/patch-variables.ts';
+import { variablesIn } from '../spec/patch-variables.ts';
 import { plainDocuments, typedDocuments, type Document } from '../talos/documents-text.ts';
 import { noticesOf } from '../talos/documents/decode.ts';
 import type { ConfigFinding } from '../talos/documents/finding.ts';
@@ -21,7 +21,7 @@ import { WrittenForms } from '../talos/values/written-forms.ts';
 import type { Emittable } from '../talos/yaml/emit.ts';
 import { etcdFormForPatch, finalEtcdForm } from './etcd-form.ts';
 import { imageNeeds } from './image-needs.ts';
-import { generateInput, settingsOf } from './layers.ts';
+import { filledPatches, generateInput, settingsOf } from './layers.ts';
 import type { LegacyField } from './legacy-fields.ts';
 import { unknownPatchKeys } from './patch-problems.ts';
 import { OlderPatches, type FormChoice } from './older-patch.ts';
@@ -127,9 +127,10 @@ class TalosRenderer {
     );
     const warnings: string[] = [];
     const steps: ConfigSnapshot[] = [{ source: 'the keys of this file', documents: typed }];
-    for (const patch of node.patches) {
+    const prepared = { role: node.role, patches: this.#olderPatches.prepare(filledPatches(node, this.#variables)) };
+    for (const [index, patch] of node.patches.entries()) {
       const patched = withPatchErrors(patch, node, () => {
-        const text = this.#olderPatches.adaptForNode(filledPatch(patch.text, this.#variables), node, typed, asDocument);
+        const text = this.#olderPatches.adaptForNode(index, prepared, typed, asDocument);
         if (text === undefined) return { documents: typed, warnings: [] };
         const loaded = this.#loadPatch(text, patch);
         if (loaded.kind === 'json' && typed.length > 1)

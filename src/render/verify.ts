@@ -76,7 +76,7 @@ function findUnfilledPlaceholders(
 }
 
 /** The validation mode that Talos uses on this platform. Only bare metal requires an install disk. */
-function validationModeFor(platform: string): ValidationMode {
+export function validationModeFor(platform: string): ValidationMode {
   return platform === 'metal' || platform === 'container' ? platform : 'cloud';
 }
 

@@ -3,9 +3,8 @@
  * that every generated config has.
  */
 import { isAtLeastMinor } from '../catalog/version.ts';
-import { configValues } from '../talos/config-values.ts';
-import { valueAt } from '../talos/effective/accessors.ts';
 import type { Patch } from './model.ts';
+import { patchedValues } from './patched.ts';
 
 /** The second patch restores what the deleted document had switched on. */
 const LEGACY_KUBELET = [
@@ -15,16 +14,15 @@ const LEGACY_KUBELET = [
 
 /** Changes nothing if the user's patches deal with KubeletConfig themselves. */
 export function withLegacyKubelet(patches: readonly Patch[], talos: string): readonly Patch[] {
-  const mounting = patches.findLast(({ text }) => text.includes('extraMounts') && hasMounts(text));
-  if (mounting === undefined || !isAtLeastMinor(talos, '1.14')) return patches;
-  const documents = patches.flatMap(({ text }) => configValues(text) ?? []);
-  if (documents.some((document) => valueAt(document, 'kind') === 'KubeletConfig')) return patches;
+  const mounting = mountingPatch(patches, talos);
+  if (mounting === undefined || patchedValues({ patches }).some(({ kind }) => kind === 'KubeletConfig')) return patches;
   return [...LEGACY_KUBELET.map((text) => ({ text, origin: mounting.origin })), ...patches];
 }
 
-function hasMounts(text: string): boolean {
-  return (configValues(text) ?? []).some((document) => {
-    const mounts = valueAt(document, 'machine', 'kubelet', 'extraMounts');
-    return Array.isArray(mounts) && mounts.length > 0;
-  });
+/** The last patch with mounts, on a Talos that has KubeletConfig. */
+export function mountingPatch(patches: readonly Patch[], talos: string): Patch | undefined {
+  if (!isAtLeastMinor(talos, '1.14')) return undefined;
+  return patches.findLast((patch) =>
+    patchedValues({ patches: [patch] }).some(({ keys }) => keys.join('.').startsWith('machine.kubelet.extraMounts.')),
+  );
 }

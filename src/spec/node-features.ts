@@ -21,6 +21,7 @@ import { VARIABLES } from './patch-variables.ts';
 import { parseSecretReference } from './secret-reference.ts';
 import { KEY_SAMPLE, TEXT_SAMPLE, variableSamples } from './variable-samples.ts';
 import type { VirtualMachine } from './virtual-machine.ts';
+import { patchedValues, patchesMention } from './patched.ts';
 
 export interface NodeFeature {
   readonly feature: Feature;
@@ -156,7 +157,7 @@ function featureContext(cluster: Cluster, node: NodeSpec, feature: Feature): Omi
         feature.ofNodes?.[node.name] !== undefined ||
         cluster.originOf(['features', feature.name, 'nodes']) !== undefined,
       ...(node.proxmox === undefined ? {} : { proxmox: proxmoxLocation(node.proxmox) }),
-      isPatched: (word) => node.patches.some(({ text }) => text.includes(word)),
+      isPatched: (word) => patchesMention(node, word),
     },
     cluster: {
       name: cluster.name,
@@ -176,17 +177,12 @@ function featureContext(cluster: Cluster, node: NodeSpec, feature: Feature): Omi
   };
 }
 
-/** Matches a patch that allows workloads on control planes, in the formats before and since Talos 1.14. */
-const ALLOWS_CONTROL_PLANE_SCHEDULING =
-  /allowSchedulingOn\w+"?:\s*true|kubernetes\.io\/control-plane"?:\s*\{?\s*"?\$patch/;
-
 /** False for a control plane that is tainted against workloads. For callers that run before a config is rendered. */
 export function takesWorkloads(cluster: Cluster, { role, patches }: NodeSpec): boolean {
-  return (
-    role === 'worker' ||
-    cluster.scheduleOnControlPlanes ||
-    patches.some(({ text }) => ALLOWS_CONTROL_PLANE_SCHEDULING.test(text))
-  );
+  if (role === 'worker' || cluster.scheduleOnControlPlanes) return true;
+  const values = patchedValues({ patches });
+  const field = values.findLast(({ keys }) => /^cluster\.allowSchedulingOn\w+$/.test(keys.join('.')));
+  return field?.text === 'true' || values.some(({ keys }) => keys.join(' ') === `taints ${CONTROL_PLANE_TAINT} $patch`);
 }
 
 function taintsOf(cluster: Cluster, node: NodeSpec): NonNullable<FeatureUse['node']['taints']> {

@@ -201,10 +201,16 @@ function patchTree(parseContext: ParseContext, item: unknown, path: Path): Tree 
   const start = item.range?.[0] ?? 0;
   const source = parseContext.text.slice(start, item.range?.[1] ?? start);
   const origin = originAt(parseContext, item, path);
-  if (/(^|[\s:,[{])\*[\w-]/.test(source))
+  if (source.includes('*') && hasAlias(item))
     return { kind: 'scalar', value: stringify(plainYaml(parseContext.document, item), { compat: 'yaml-1.1' }), origin };
   const value = dedent(source, parseContext.lines.linePos(start).col - 1);
   return { kind: 'scalar', value, origin, written: writtenPatch(parseContext, item) };
+}
+
+function hasAlias(node: Node): boolean {
+  let isFound = false;
+  visit(node, { Alias: () => void (isFound = true) });
+  return isFound;
 }
 
 /** Retains only the patch's YAML nodes, not those of the whole file. */

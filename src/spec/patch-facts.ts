@@ -42,17 +42,17 @@ export function createPatchReader(): (node: NodeSpec) => PatchFacts {
   return (node) => {
     const read = node.patches.map((patch) => {
       const { where } = patch.origin;
-      const key =
-        where === undefined || patch.isOfNode === true ? undefined : `${where.file}\0${where.line}\0${where.column}`;
-      const facts = (key === undefined ? undefined : known.get(key)) ?? factsOf(patch);
-      if (key !== undefined) known.set(key, facts);
+      // Patches that Ichor adds or fills in share the position of a written one, so the text is a part of the key.
+      const key = `${where?.file}\0${where?.line}\0${where?.column}\0${patch.text}`;
+      const facts = known.get(key) ?? factsOf(patch);
+      known.set(key, facts);
       return facts;
     });
     return { documents: read.flatMap(({ documents }) => documents), broken: read.flatMap(({ broken }) => broken) };
   };
 }
 
-function factsOf(patch: Patch): PatchFacts {
+export function factsOf(patch: Patch): PatchFacts {
   const documents: PatchDocument[] = [];
   const broken: BrokenPatch[] = [];
   if (patch.written !== undefined) {

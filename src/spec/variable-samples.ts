@@ -5,6 +5,7 @@ import { type Cluster, wantedIp } from './model.ts';
 import { createPatchReader } from './patch-facts.ts';
 import type { Path } from './tree.ts';
 import { addressAt, isInside, networkOf, parseCidr, type Cidr } from './ip.ts';
+import { patchedValues, patchesMention } from './patched.ts';
 
 export const TEXT_SAMPLE = 'sample-of-a-rehearsal';
 /** A sample key. It has 32 bytes in base64, because a variable may be a WireGuard key, whose length Talos checks. */
@@ -65,7 +66,7 @@ function networkSample(
 
 /** The lowest address of the subnet that the file does not name, so that no rule finds a conflict with the sample. */
 function unusedAddress({ nodes, network, endpoint }: Cluster, subnet: Cidr): string | undefined {
-  const patched = nodes.flatMap(({ patches }) => patches.flatMap(({ text }) => text.split(/[^\da-f.:]+/)));
+  const patched = nodes.flatMap(patchedValues).flatMap(({ text }) => text.split(/[^\da-f.:]+/));
   const used = new Set([network.vip, endpoint.host, ...nodes.map(wantedIp), ...patched]);
   for (let offset = 1; ; offset += 1) {
     const ip = addressAt(subnet, offset);
@@ -78,8 +79,10 @@ function ownAddressSamples(cluster: Cluster, lan: string): ReadonlyMap<string, s
   const samples = new Map<string, string>();
   for (const node of cluster.nodes.filter(({ hasUnmanagedLinks }) => hasUnmanagedLinks)) {
     const ip = wantedIp(node);
-    if (ip === undefined || node.patches.some(({ text }) => text.includes(`${ip}/`) || /dhcp: true|DHCPv4/.test(text)))
-      continue;
+    const hasDhcp = patchedValues(node).some(
+      ({ kind, keys, text }) => kind === 'DHCPv4Config' || (keys.at(-1) === 'dhcp' && text === 'true'),
+    );
+    if (ip === undefined || hasDhcp || patchesMention(node, `${ip}/`)) continue;
     const use = variableUses({ ...cluster, nodes: [node] }).find(({ setting }) =>
       /\.addresses(\.address)?=#(\/|$)/.test(setting),
     );

@@ -55,7 +55,7 @@ export interface FeatureNode {
   readonly isChosen?: boolean;
   /** The location of the node's VM on Proxmox VE, if the cluster file gives it. */
   readonly proxmox?: { readonly host?: string; readonly vmid?: number; readonly url?: string };
-  /** True if a user patch mentions the word. Ichor then leaves that setting to the user. */
+  /** True if a key or value of a user patch has the word. Ichor then leaves that setting to the user. */
   isPatched(word: string): boolean;
 }
 

@@ -16,7 +16,7 @@ import { writeConfigs, type ConfigFile } from '../cluster/write-configs.ts';
 import { print, printJson, say } from '../output.ts';
 import type { RenderFlags } from './render.ts';
 import { selectNodes } from '../../app/project/cluster-file.ts';
-import { secretsInPatches } from '../../spec/lint/secrets.ts';
+import { secretsInConfig, secretsInPatches } from '../../spec/lint/secrets.ts';
 import { unredacted } from '../unredacted-output.ts';
 import { counted, plural } from '../../base/plural.ts';
 
@@ -38,10 +38,13 @@ export async function runRender(this: IchorContext, flags: RenderFlags): Promise
     );
   }
   this.redactor.add([...ephemeral, ...secretsInPatches(cluster.nodes)]);
+  const mayHaveMoreSecrets = !flags.showSecrets && cluster.nodes.some(({ patches }) => patches.length > 0);
   const output = flags.showSecrets ? unredacted(this) : this;
   const shown: { readonly node: string; readonly config: string }[] = [];
-  for await (const { node, config } of rendered)
+  for await (const { node, config } of rendered) {
+    if (mayHaveMoreSecrets) this.redactor.add(secretsInConfig(config));
     shown.push({ node, config: flags.showSecrets ? config : this.redactor.redactStrictly(config) });
+  }
   if (flags.output === 'json') return printJson(output, { nodes: shown });
   print(output, shown.map(({ node, config }) => (shown.length === 1 ? config : `# ${node}\n${config}`)).join('---\n'));
 }

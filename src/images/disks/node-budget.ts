@@ -8,6 +8,7 @@ import { planDiskBudget, type BudgetRequest, type DiskBudget } from './budget.ts
 import type { DiskFacts } from './disk.ts';
 import { lintInstallDiskSize, type InstallDiskUse } from './install-disk.ts';
 import { resolveDiskSelector } from './selector.ts';
+import { patchesKey } from '../../spec/patched.ts';
 
 export interface NodeDiskBudget {
   readonly devPath: string;
@@ -102,7 +103,7 @@ export function installDiskUse(cluster: Cluster, node: NodeSpec, sizeBytes: bigi
       ({ kind, disk }) => kind === 'user' && disk.match !== undefined && /(?<!!)system_disk/.test(disk.match),
     ),
     clearsImages:
-      node.patches.some(({ text }) => text.includes('imageGCHighThresholdPercent')) ||
+      patchesKey(node, 'imageGCHighThresholdPercent') ||
       featuresOf(cluster, node).some(({ definition }) => definition.clearsImages === true),
   };
 }

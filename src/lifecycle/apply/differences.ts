@@ -26,6 +26,7 @@ import { settlesDifference } from '../core/step/step-kind.ts';
 import { resolveInstallDisk } from '../volumes/index.ts';
 import { waitingReason } from '../../observe/facts/waiting-reason.ts';
 import { groupBy } from '../../base/node-names.ts';
+import { patchesMention } from '../../spec/patched.ts';
 
 /** `isKubernetesNext` means that the same run upgrades Kubernetes after this plan's steps. */
 export function differencesOf(draft: Draft, { isKubernetesNext = false } = {}): readonly NodeDifference[] {
@@ -238,7 +239,7 @@ function whyInert(
   node: NodeSpec | undefined,
 ): string {
   // A run writes only the file's `taints` to the Node, and not those of a patch.
-  const isPatched = node?.patches.some(({ text }) => /taints/i.test(text)) ?? true;
+  const isPatched = node === undefined || patchesMention(node, /taints/i);
   const isManifest = differences.some(isInlineManifestChange);
   const isInstall = differences.some((difference) => !isInlineManifestChange(difference) && !isOfTaints(difference));
   return [

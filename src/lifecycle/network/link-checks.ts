@@ -15,6 +15,7 @@ import { PRIMARY_ALIAS } from '../../spec/network/wanted-links.ts';
 import { describeSelector, type EffectiveLink } from '../../talos/effective/links.ts';
 import { matchesGlob } from '../../images/disks/expression.ts';
 import { isAliasMissing } from './missing-alias.ts';
+import { patchedValues } from '../../spec/patched.ts';
 
 export type LinkFinding = Pick<Finding, 'severity' | 'rule' | 'message' | 'hint'>;
 
@@ -141,7 +142,8 @@ function missingNamedPorts(
 function isShared(port: string, { nodes }: Cluster, node: NodeSpec): boolean {
   return nodes.some(
     ({ name, patches }) =>
-      name !== node.name && patches.some(({ text }) => text.toLowerCase().includes(port.toLowerCase())),
+      name !== node.name &&
+      patchedValues({ patches }).some(({ text }) => text.toLowerCase().includes(port.toLowerCase())),
   );
 }
 

@@ -14,6 +14,7 @@ import { configValues } from '../../talos/config-values.ts';
 import { effectiveConfig, type EffectiveConfig } from '../../talos/effective/effective-config.ts';
 import type { PlanInput } from '../core/step/draft.ts';
 import { compareVersions } from '../../catalog/version.ts';
+import { patchedValues, patchesKey, patchesMention } from '../../spec/patched.ts';
 
 /** Returns each note once, with its affected nodes. `lastTalos` holds each node's final version. A new cluster inherits no data. */
 export function upgradeNoteFindings(
@@ -119,9 +120,7 @@ const SUBJECTS: Readonly<Record<NodeTrait, Test>> = {
   'encrypted-raw-volumes': ({ config }) => config.host.encrypted.some(({ kind }) => kind === 'RawVolumeConfig'),
   // Workload isolation is the default on new machines, but an upgraded node gets it only from a patch.
   'isolated-iscsi': ({ node, config, extensions }) =>
-    extensions.includes('iscsi-tools') &&
-    config.host.isolatesWorkloads &&
-    node.patches.some(({ text }) => text.includes('workloadIsolation')),
+    extensions.includes('iscsi-tools') && config.host.isolatesWorkloads && patchesKey(node, 'workloadIsolation'),
   flannel: onPlanes(({ config }) => config.kubernetes.cni.kind === 'flannel'),
   'unknown-cni': ({
     cluster: {
@@ -136,7 +135,7 @@ const SUBJECTS: Readonly<Record<NodeTrait, Test>> = {
   }) =>
     (/calico|canal|tigera/i.test(JSON.stringify(cni)) &&
       !/"product":"calico"|"flexVolumePath"/.test(JSON.stringify(cni))) ||
-    node.patches.some(({ text }) => text.includes('/usr/libexec/kubernetes')),
+    patchedValues(node).some(({ text }) => text.includes('/usr/libexec/kubernetes')),
   'stock-installer': ({ config }) => parseInstallerImage(config.installer ?? '').kind === 'vanilla',
   'modules-on-demand': ({ config, extensions }) =>
     EXTENSIONS.filter(({ name }) => extensions.includes(name))
@@ -144,24 +143,22 @@ const SUBJECTS: Readonly<Record<NodeTrait, Test>> = {
       .some(isLoadedOnDemand),
   'ipvs-without-modules': ({ cluster, config }) =>
     config.kubernetes.kubeProxy && !config.host.modules.includes('ip_vs') && cluster.nodes.some(patchesIpvs),
-  'containerd-server-settings': ({ node }) =>
-    node.patches.some(({ text }) => /(^|[\s"']|\\n)\[(metrics|grpc)\]/.test(text)),
+  'containerd-server-settings': ({ node }) => patchesMention(node, /^[ \t]*\[(metrics|grpc)\]/m),
   'token-webhook-arguments': onPlanes(({ config }) =>
     Object.keys(config.kubernetes.parts.apiServer.args).some((name) =>
       name.startsWith('authentication-token-webhook-'),
     ),
   ),
-  'authorizer-kubeconfig': onPlanes(({ node }) => node.patches.some(({ text }) => text.includes('KubeConfigFile'))),
+  'authorizer-kubeconfig': onPlanes(({ node }) => patchesMention(node, 'KubeConfigFile')),
   'default-image-gc': ({ config }) =>
     !Object.keys(config.kubernetes.parts.kubelet.config).some((key) => /^imageGC(High|Low)Threshold/.test(key)),
-  'trustd-key-usage': ({ node }) =>
-    node.role === 'worker' && node.patches.some(({ text }) => text.includes('trustdCheckExtKeyUsage')),
+  'trustd-key-usage': ({ node }) => node.role === 'worker' && patchesKey(node, 'trustdCheckExtKeyUsage'),
   azure: ({ node }) => node.platform === 'azure',
 };
 
 /** Only the configs of control planes hold kube-proxy's mode, but it runs on every node. */
 function patchesIpvs({ patches }: NodeSpec): boolean {
-  return patches.some(({ text }) => /mode["']?: *["']?ipvs\b/.test(text));
+  return patchedValues({ patches }).some(({ keys, text }) => text === 'ipvs' && keys.at(-1)?.endsWith('mode') === true);
 }
 
 function hasRuleFor({ firewall }: EffectiveConfig, port: number): boolean {

@@ -8,6 +8,7 @@ import type { Patch } from '../../spec/model.ts';
 import { configValues } from '../../talos/config-values.ts';
 import { documentTable } from '../../talos/documents/tables.ts';
 import { disablesDefaultDhcp } from '../../talos/effective/entries.ts';
+import { isEmptyYaml } from '../../base/yaml-text.ts';
 
 /**
  * Whether this kind can be added to an older config. Link documents cannot mix with legacy fields, and the 1.14 documents replace older
@@ -18,7 +19,7 @@ function canJoinOlderConfig(kind: string, older: TalosMinor): boolean {
   return !isOfLinks && !documentTable(older).kinds.has(kind) && documentTable('1.13').kinds.has(kind);
 }
 
-const SEPARATOR = /^---(?: .*)?\n/m;
+const SEPARATOR = /^---(?:[ \t]*\r?\n|[ \t]+)/m;
 
 function kindOf(document: string): string {
   return textField(fieldsOf(configValues(document)?.[0]), 'kind') ?? 'v1alpha1';
@@ -39,7 +40,7 @@ export interface SplitPatches {
 export function splitNewerDocuments(all: readonly Patch[], older: TalosMinor): SplitPatches {
   const newerKinds = new Set<string>();
   const patches = all.flatMap((patch) => {
-    const documents = patch.text.split(SEPARATOR).filter((text) => text.trim() !== '');
+    const documents = patch.text.split(SEPARATOR).filter((text) => !isEmptyYaml(text));
     const newer = documents.filter((text) => canJoinOlderConfig(kindOf(text), older));
     for (const text of newer) newerKinds.add(kindOf(text));
     const others = documents.filter((text) => !newer.includes(text) && !deletesUnknown(text, older));

@@ -17,6 +17,7 @@ import {
   isSecretWord,
 } from '../../base/secret-guesses.ts';
 import { bootstrapCharts } from '../bootstrap/roles.ts';
+import { configValues } from '../../talos/config-values.ts';
 
 export const secretRules: readonly LintRule[] = [
   { name: 'secrets are references', check: checkSpec },
@@ -145,6 +146,14 @@ export function secretsInPatches(nodes: readonly NodeSpec[]): readonly string[] 
   return [...documents].flatMap(secretsOfPatch).map(({ text }) => text);
 }
 
+/** The secret fields of a rendered config, as Talos spells them: it keeps a password such as `0123456`, which a patch's reader takes for a number. */
+export function secretsInConfig(config: string): readonly string[] {
+  return (configValues(config) ?? [])
+    .filter(isRecord)
+    .flatMap((value) => secretsOfPatch({ kind: String(value['kind'] ?? 'v1alpha1'), value }))
+    .flatMap(({ text, isEmbedded }) => (isEmbedded ? [] : text));
+}
+
 /** Chart values are passed on verbatim, so a plaintext secret is exposed and a reference is never resolved. */
 function checkValues(cluster: LintedCluster): readonly Finding[] {
   const { cni } = cluster.network;
@@ -197,10 +206,12 @@ interface WrittenSecret {
   readonly what: string;
   readonly path: Path;
   readonly text: string;
+  /** Only a part of the text is secret. */
+  readonly isEmbedded?: true;
 }
 
 /** Finds secrets in the fields that Talos redacts, and in other likely fields. */
-function secretsOfPatch({ kind, value }: PatchDocument): readonly WrittenSecret[] {
+function secretsOfPatch({ kind, value }: Pick<PatchDocument, 'kind' | 'value'>): readonly WrittenSecret[] {
   const ofTalos = secretFieldsIn(kind, value).flatMap(({ path, text }) =>
     isReferenceText(text) ? [] : [{ what: `\`${path.at(-1)}\``, path, text }],
   );
@@ -219,5 +230,5 @@ function secretsIn(value: unknown, path: Path): readonly WrittenSecret[] {
   const [, name = '', assigned = ''] = (path.includes('environment') && /^(\w+)=(.+)$/s.exec(text)) || [];
   if (isSecretVariable(name) && !isReferenceText(assigned)) return [{ what: `\`${name}\``, path, text: assigned }];
   const [secret] = findSecretsByPattern(text);
-  return secret === undefined ? [] : [{ what: `${secret.what} under \`${key}\``, path, text }];
+  return secret === undefined ? [] : [{ what: `${secret.what} under \`${key}\``, path, text, isEmbedded: true }];
 }

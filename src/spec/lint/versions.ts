@@ -11,6 +11,7 @@ import { byRule, type RuleId } from '../../reference/rules/rules.ts';
 import type { Finding } from '../finding.ts';
 import { controlPlanes, type NodeSpec } from '../model.ts';
 import { findingAt, type ConfigRule, type ConfiguredCluster, type LintedCluster, type LintRule } from './rule.ts';
+import { patchesMention } from '../patched.ts';
 
 export const versionRules: readonly LintRule[] = [
   { name: 'the Talos version supports the Kubernetes version', check: checkKubernetes },
@@ -88,10 +89,7 @@ function checkTalos(cluster: LintedCluster): readonly Finding[] {
 }
 
 function usesSetting({ features, nodes }: LintedCluster, setting: RegExp): boolean {
-  return (
-    features.some(({ name }) => setting.test(name)) ||
-    nodes.some(({ patches }) => patches.some(({ text }) => setting.test(text)))
-  );
+  return features.some(({ name }) => setting.test(name)) || nodes.some((node) => patchesMention(node, setting));
 }
 
 function nodeIfOverridden(cluster: LintedCluster, node: NodeSpec): { readonly node?: string } {

@@ -15,7 +15,7 @@ export interface DividedPatch {
 }
 
 export function divideByRole(text: string): DividedPatch {
-  const pieces = text.split(/^---[ \t]*\n/m);
+  const pieces = text.split(/^---(?:[ \t]*\r?\n|[ \t]+)/m);
   const own = pieces.map((piece) => controlPlaneKind(piece));
   const joined = (isOwn: boolean): string =>
     pieces.filter((piece, index) => (own[index] !== undefined) === isOwn && piece.trim() !== '').join('---\n');
@@ -28,7 +28,7 @@ export function divideByRole(text: string): DividedPatch {
 
 /** The document's kind, if only control planes accept it. Undefined for a deletion, because deleting a missing document is harmless. */
 function controlPlaneKind(piece: string): string | undefined {
-  if (!/^kind:/m.test(piece)) return undefined;
+  if (!piece.includes('Config')) return undefined;
   const documents = parseAllDocuments(piece, { uniqueKeys: false });
   const [document] = 'empty' in documents ? [] : documents;
   const kind = document?.get('kind');

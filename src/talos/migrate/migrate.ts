@@ -299,7 +299,7 @@ class Migrator {
 }
 
 /** True if the value uses YAML anchors or aliases, and so cannot move to another document. */
-function usesAnchors(value: Node): boolean {
+export function usesAnchors(value: Node): boolean {
   let found = false;
   visit(value, (_key, node) => {
     if (isAlias(node) || (isNode(node) && node.anchor !== undefined)) found = true;
@@ -337,10 +337,11 @@ function splitDocuments(text: string): readonly Piece[] {
   let source = '';
   let firstLine = 1;
   for (const [index, line] of text.split(/(?<=\n)/).entries()) {
-    if (/^---\s*$/.test(line)) {
+    if (/^---(\s|$)/.test(line)) {
       pieces.push({ source, firstLine });
-      source = '';
-      firstLine = index + 2;
+      // A comment or a flow map may follow the marker.
+      source = line.slice('---'.length).trimStart();
+      firstLine = index + (source === '' ? 2 : 1);
     } else {
       source += line;
     }
@@ -369,7 +370,7 @@ function isLegacy(source: string): boolean {
 }
 
 function isBlank(source: string): boolean {
-  return source.split('\n').every((line) => line.trim() === '' || line.startsWith('#') || line.startsWith('---'));
+  return source.split('\n').every((line) => /^(\s*(#|$)|---)/.test(line));
 }
 
 /** Comments above a document that was removed as a whole. */

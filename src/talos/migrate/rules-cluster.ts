@@ -18,6 +18,8 @@ import type { FoundField, MigrationRule, RuleOutcome, Target } from './rule.ts';
 import { API_SERVER_ARGUMENTS } from './rules-api-server.ts';
 import { PROXY_ARGUMENTS } from './rules-proxy.ts';
 import { plainOf } from './rules-machine.ts';
+import { neededNodeMasks } from './node-masks.ts';
+import { mapAt } from '../effective/accessors.ts';
 
 const CONTROL_PLANE_TAINT = 'node-role.kubernetes.io/control-plane';
 
@@ -33,7 +35,7 @@ export const CLUSTER_RULES: readonly MigrationRule[] = [
   moveRule('1.14', 'cluster.controlPlane.localAPIServerPort', 'KubeAPIServerConfig', 'apiPort'),
   conversionRule('1.14', 'cluster.network.cni', ({ plain }) => cni(recordOf(plain))),
   moveRule('1.14', 'cluster.network.dnsDomain', 'KubeNetworkConfig', 'dnsDomain'),
-  moveRule('1.14', 'cluster.network.podSubnets', 'KubeNetworkConfig', 'podSubnets'),
+  { ...moveRule('1.14', 'cluster.network.podSubnets', 'KubeNetworkConfig', 'podSubnets'), apply: podSubnets },
   moveRule('1.14', 'cluster.network.serviceSubnets', 'KubeNetworkConfig', 'serviceSubnets'),
   conversionRule('1.14', 'cluster.ca', ({ plain }) => [clusterAuthority(recordOf(plain))]),
   conversionRule('1.14', 'cluster.aggregatorCA', ({ plain }) => [
@@ -94,6 +96,11 @@ function admissionControl({ plain }: FoundField): RuleOutcome {
       ),
     ),
   };
+}
+
+function podSubnets({ node, plain, root }: FoundField): RuleOutcome {
+  const masks = neededNodeMasks(textsOf(plain), mapAt(root, 'cluster', 'controllerManager', 'extraArgs'));
+  return { targets: [target('KubeNetworkConfig', { podSubnets: node, ...masks })] };
 }
 
 function component(path: string, kind: string): readonly MigrationRule[] {
@@ -226,7 +233,7 @@ function uniqueManifestNames(written: readonly string[]): readonly string[] {
 }
 
 /** Names a manifest after its file. GitHub URLs also get the project name, because many projects have an `install.yaml`. */
-function manifestName(url: string): string {
+export function manifestName(url: string): string {
   const path = url.split(/[?#]/)[0] ?? '';
   const project = /^https?:\/\/(?:raw\.githubusercontent|(?:www\.)?github)\.com\/[^/]+\/([^/]+)\/./.exec(path)?.[1];
   const file = (path.split('/').at(-1) ?? '').replace(/\.ya?ml$/, '').replaceAll('.', '-');

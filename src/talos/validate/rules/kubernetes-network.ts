@@ -59,7 +59,14 @@ function subnetProblem(subnet: Subnet): string | undefined {
 
 function podSubnetProblem(subnet: Subnet, mask: Field): string | undefined {
   if (!isMask(mask, subnet.width)) return undefined;
-  const perNode = integer(mask) || DEFAULT_NODE_MASK[subnet.family];
+  return maskProblem(subnet, integer(mask) || DEFAULT_NODE_MASK[subnet.family]);
+}
+
+export function fitsDefaultMask(subnet: Subnet): boolean {
+  return maskProblem(subnet, DEFAULT_NODE_MASK[subnet.family]) === undefined;
+}
+
+function maskProblem(subnet: Subnet, perNode: number): string | undefined {
   if (subnet.bits > perNode) return `is smaller than the /${perNode} that each node gets`;
   return perNode - subnet.bits > MAX_NODE_BITS
     ? `is too large for nodes that get a /${perNode} each: the prefix lengths may differ by at most ${MAX_NODE_BITS}`
