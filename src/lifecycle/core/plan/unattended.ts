@@ -9,18 +9,20 @@ import { windowsOf } from '../../../observe/facts/waves.ts';
 import { criticalPathMs } from '../step/estimates.ts';
 import { kindOf, onlyWaits, traitsOf } from '../step/step-kind.ts';
 import type { Impact, Step } from '../step/step.ts';
+import type { PlanInput } from '../step/draft.ts';
 import type { Traits } from '../step/traits.ts';
 import { holdDisruptions, withoutPostponed } from './held-steps.ts';
-import { consentsOf, type InvariantInput, countsTowardDisruptionLimit, isOnlyVoter } from './invariants.ts';
+import { consentsOf, countsTowardDisruptionLimit, isOnlyVoter } from './invariants.ts';
 import { withoutPrecautions, type LeftStep, type Plan } from './plan.ts';
 import { refusalOfSteps } from './refusal.ts';
 import { awaitedOwner } from './version-owners.ts';
 import { activityText } from '../../../kubernetes/version-owners.ts';
+import { whyCorrectionWaits } from './corrections.ts';
 
 /** The name of an unattended run in Leases and cordons. */
 export const UNATTENDED_COMMAND = 'ichor watch --apply';
 
-export type UnattendedInput = Pick<InvariantInput, 'cluster' | 'observation'>;
+export type UnattendedInput = Pick<PlanInput, 'cluster' | 'observation'>;
 
 const LOSES_DATA = 'it erases data';
 
@@ -60,6 +62,8 @@ export function whyNotUnattended(step: Step, input: UnattendedInput): string | u
   if (traits.isRoutine !== true && !onlyWaits(step)) return 'it never runs unattended';
   const [consent] = ownConsents(step, input);
   if (consent !== undefined) return consent.loss;
+  const correction = whyCorrectionWaits(step, input);
+  if (correction !== undefined) return correction;
   const hasWindow = windowsOf(input.cluster, step.node ?? '').length > 0;
   if (traits.disruptsPods === true && !hasWindow)
     return 'it changes the pod network or the storage, and the file has no maintenance window';
