@@ -2,5 +2,5 @@
 export { converge, convergeUnattended } from './converge-operation.ts';
 export { INSTALL_ONLY, TAINTS_IN_EFFECT } from './differences.ts';
 export { planCluster } from './planner.ts';
-export { validateOnNodes } from './node-validation.ts';
+export { dryRunOn, verdictOf } from './node-validation.ts';
 export { findUndoneCommits, noteUndoing } from './applied-commits.ts';

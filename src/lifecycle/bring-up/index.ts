@@ -23,7 +23,7 @@ export { newClusterFindings } from './kept-machines.ts';
 export { installDiskFindings, observationFindings } from './machine-checks.ts';
 export { noTimeFindings } from './no-time.ts';
 export { planBringUp } from './plan-bring-up.ts';
-export { applyConfig, validateInstall } from './steps/apply-config.ts';
+export { applyConfig, configToInstall, validateInstall } from './steps/apply-config.ts';
 export { admitBootstrap, bootstrapEtcd, bootstrapOnce, type BootstrapArguments } from './steps/bootstrap-etcd.ts';
 export { joinEtcd } from './steps/join-etcd.ts';
 export { kubernetesApi } from './steps/kubernetes-api.ts';

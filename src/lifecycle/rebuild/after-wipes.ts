@@ -30,6 +30,7 @@ import { findingsAboutSteps } from '../core/plan/consequences.ts';
 import { predictsFailure, RULES } from '../../reference/rules/rules.ts';
 import { outcomeOf, traitsOf } from '../core/step/step-kind.ts';
 import { volumesWithoutRoom } from './room-after-wipe.ts';
+import { gainedDefaultFindings } from './gained-defaults.ts';
 
 const WIPED = 'it is wiped';
 
@@ -113,6 +114,7 @@ export function announceBuild(draft: Draft, only: string | undefined): readonly 
     ...plan.findings.filter((one) => one.rule === 'installer-signature' && !isToldAlready(one)),
     ...upgradeNoteFindings(input, new Map(rebuilt.map(({ name, talos }) => [name, talos])), only === undefined),
     ...newerReleaseFindings(input),
+    ...gainedDefaultFindings(input, plan.steps),
   ];
 }
 

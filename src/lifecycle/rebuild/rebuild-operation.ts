@@ -6,7 +6,7 @@ import { IchorError } from '../../base/errors.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { Cluster } from '../../spec/model.ts';
-import { converge, findUndoneCommits, noteUndoing, validateOnNodes } from '../apply/index.ts';
+import { converge, findUndoneCommits, noteUndoing } from '../apply/index.ts';
 import { applyConfig } from '../bring-up/index.ts';
 import { runSteps, type StepOutcome } from '../core/engine/engine.ts';
 import { planOf } from '../core/plan/finish-plan.ts';
@@ -43,6 +43,7 @@ import {
   type CheckoutVerdict,
 } from '../add-ons/index.ts';
 import { memoizeByObject } from '../../base/once.ts';
+import { validateBeforeWipe } from './validate-before-wipe.ts';
 
 export interface RebuildWork {
   /** Wipes the whole system disk of bare-metal nodes, which then install from their boot medium. */
@@ -246,11 +247,12 @@ async function perform(
       (await building.perform?.({ ...run, engine: { ...engine, tools: withSavedSecrets(engine.tools, memory) } })) ?? []
     );
   }
-  await validateOnNodes(run);
+  const build = planAfterWipes(input, steps, node).steps;
+  await validateBeforeWipe(run, build);
   await noteUndoing(run);
   await assertNotesWritable(run.parts.notes);
   // The installers and ISOs must exist before the first wipe.
-  await request.prepare?.(planAfterWipes(input, steps, node).steps, signal);
+  await request.prepare?.(build, signal);
   const outcomes = await runSteps(engine, steps, signal);
   memory.isBuilding = outcomes.some(({ kind, step }) => kind === 'replanned' && step.kind === buildAnew.kind);
   memory.hasSavedSecrets = progress.saved?.some(({ what }) => what === KEPT_SECRETS) === true;

@@ -5,11 +5,21 @@ import { valueAt } from '../../talos/effective/accessors.ts';
 import { settingId, withSettings, type ConfigDifference } from './diff.ts';
 import type { WantedConfig } from './wanted-config.ts';
 
-/** These names appear in plans and observations. */
-const NEW_DEFAULTS = [
-  { name: 'workload isolation', document: 'SecurityProfileConfig', path: ['workloadIsolation'] },
-  { name: 'weekly trim', document: 'FilesystemTrimConfig', path: ['interval'] },
-  { name: 'nosuid and nodev on /var', document: 'VolumeConfig/EPHEMERAL', path: ['mount', 'secure'] },
+/** These names appear in plans and observations. `off` is the rest of a patch that keeps the default off. */
+export const NEW_DEFAULTS = [
+  {
+    name: 'workload isolation',
+    document: 'SecurityProfileConfig',
+    path: ['workloadIsolation'],
+    off: 'workloadIsolation: false',
+  },
+  { name: 'weekly trim', document: 'FilesystemTrimConfig', path: ['interval'], off: '$patch: delete' },
+  {
+    name: 'nosuid and nodev on /var',
+    document: 'VolumeConfig/EPHEMERAL',
+    path: ['mount', 'secure'],
+    off: 'name: EPHEMERAL, mount: { secure: false }',
+  },
 ] as const;
 
 type NewDefault = (typeof NEW_DEFAULTS)[number];

@@ -301,6 +301,11 @@ export const MACHINE_RULES = {
     'Run `ichor talosconfig --replace` if that cluster is gone.',
   ],
   'talosconfig-unreadable': ['warning', 'Your talosconfig cannot be read.', 'Fix or remove the file.', 'advice'],
+  'rebuild-new-default': [
+    'notice',
+    'A rebuild turns on a Talos default for new clusters, which the upgraded cluster does not have.',
+    'To keep it off, add the patch that the finding shows.',
+  ],
   'unlike-the-cluster': [
     'notice',
     'A new node gets Talos defaults that the older nodes do not have.',

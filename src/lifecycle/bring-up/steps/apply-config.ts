@@ -20,7 +20,7 @@ import { withoutDefaults } from '../../../observe/machine-config/new-defaults.ts
 import { withRebuildMark, type RebuildScope } from '../../../observe/machine-config/rebuild-mark.ts';
 import { isTalosError } from '../../../talos-api/errors.ts';
 import { confirmText, type ConsentToken } from '../../core/consent/consent.ts';
-import { changeNode, renderedConfig, specOf, type OpenNode } from '../../core/step/change-node.ts';
+import { changeNode, openNode, renderedConfig, specOf, type OpenNode } from '../../core/step/change-node.ts';
 import type { Outcome } from '../../core/step/outcome.ts';
 import type { ActionOutcome, StepContext, StepTools } from '../../core/step/step-context.ts';
 import { defineStep, done, due, GO, pending, type Admission, type Judgement } from '../../core/step/step-kind.ts';
@@ -166,7 +166,7 @@ async function run(step: ApplyStep, context: StepContext): Promise<ActionOutcome
   );
 }
 
-function configToInstall({ node, args }: ApplyStep, tools: StepTools): string {
+export function configToInstall({ node, args }: ApplyStep, tools: StepTools): string {
   const { kubernetes = '', without = [], form, endpoint, rebuilds } = args;
   const wanted = renderedConfig(tools, node);
   const whole = withKubernetesAtMost((form && configFor(form, wanted)) ?? wanted.config, kubernetes);
@@ -176,12 +176,15 @@ function configToInstall({ node, args }: ApplyStep, tools: StepTools): string {
   return rebuilds === undefined ? own : withRebuildMark(own, rebuilds);
 }
 
-/** Has the machine validate the config that the step will send. Rejects with Talos' error if it refuses. */
-export async function validateInstall(step: ApplyStep, tools: StepTools, node: OpenNode): Promise<void> {
+/** Has the machine validate the config that the step will send. Rejects with Talos' error if it refuses, and is false if it does not answer. */
+export async function validateInstall(step: ApplyStep, tools: StepTools, signal: AbortSignal): Promise<boolean> {
+  const node = await openNode(step.node, { ...tools, signal }, 'maintenance');
+  if (node === undefined) return false;
   await tools.secretsMade;
   await assertIdentity(tools, node);
   const config = configToInstall(step, tools);
   await node.session.applyConfiguration({ config, mode: 'auto', dryRun: true }, node.options);
+  return true;
 }
 
 /** Checks the node's links before the config is sent. The planner could not check a machine that was off, or a VM that this run created. */

@@ -16,6 +16,7 @@ import { approvedRound, type Session } from './approved-round.ts';
 import { openProbeMemory } from '../precautions/probe-note.ts';
 import { noteProbedRound } from '../precautions/probe-pods.ts';
 import { undoneText } from './undone-changes.ts';
+import { nodesText } from '../plan/pending-text.ts';
 
 /** Several rounds may be needed, since some facts can be read only after an earlier round has reached the machine. */
 const MAX_ROUNDS = 5;
@@ -57,13 +58,25 @@ export async function runOperation(
     promptedConsents: new Set<string>(),
     promptedMs: 0,
   };
-  const ending = await runRounds(session).catch((reason: unknown): Ending =>
+  const ended = await runRounds(session).catch((reason: unknown): Ending =>
     signal.aborted ? { exit: 130, message: 'stopped', hint } : endingForError(reason),
   );
+  const ending = withWipesNamed(ended, progress);
   const { error: _, next: __, ...summary } = ending;
   const hints = [ending.hint, undoneText(progress.undone)].filter(Boolean);
   deps.emit({ kind: 'run-finished', ...summary, ...(hints.length > 0 && { hint: hints.join('\n') }) });
   return { ...ending, ...progress };
+}
+
+/** A guard that finds that nothing was changed knows only its own step or round. */
+function withWipesNamed(ending: Ending, { outcomes }: Progress): Ending {
+  const wiped = outcomes.flatMap(({ kind, step }) => {
+    const { wipes, destroys, resetsNode } = traitsOf(step);
+    return kind === 'done' && (wipes ?? destroys ?? resetsNode) ? (step.node ?? []) : [];
+  });
+  if (wiped.length === 0 || ending.hint === undefined) return ending;
+  const lead = `This run has already erased data on ${nodesText([...new Set(wiped)])}`;
+  return { ...ending, hint: ending.hint.replace('Nothing was changed.', `${lead}.`) };
 }
 
 async function runRounds(session: Session): Promise<Ending> {
