@@ -2,6 +2,8 @@
 import type { Probe } from '../catalog/probes/probe.ts';
 import type { ConfigDifference } from '../observe/machine-config/diff.ts';
 import type { Cluster, Endpoint } from '../spec/model.ts';
+import { shortName } from '../catalog/extensions/extensions.ts';
+import { shownArgument } from '../observe/machine-config/redact.ts';
 
 export interface PendingEdits {
   /** The running nodes that have edits. */
@@ -23,7 +25,24 @@ export interface PendingOnNode {
   readonly name: string;
   /** The file asks for other extensions, kernel arguments or another installer than the node was given. */
   readonly hasNewImage: boolean;
+  readonly imageFaults?: ImageFaults;
   readonly settings: readonly ConfigDifference[];
+}
+
+/** What a new image does not excuse, because the node differs in it from the image that was applied too. */
+export interface ImageFaults {
+  /** Missing or unexpected, by their short names. */
+  readonly extensions: readonly string[];
+  readonly kernelArgs: readonly string[];
+  readonly hasOtherSchematic: boolean;
+}
+
+export function isExtensionPending({ hasNewImage, imageFaults }: PendingOnNode, name: string): boolean {
+  return hasNewImage && imageFaults?.extensions.includes(shortName(name)) !== true;
+}
+
+export function isArgumentPending({ hasNewImage, imageFaults }: PendingOnNode, argument: string): boolean {
+  return hasNewImage && imageFaults?.kernelArgs.includes(shownArgument(argument)) !== true;
 }
 
 export function pendingOn(pending: PendingEdits | undefined, name: string): PendingOnNode {
@@ -53,26 +72,30 @@ export function isVolumePending({ settings }: PendingOnNode, id?: string): boole
 
 /** True if an edit would bring what the probe looks for. An unrelated edit excuses nothing. */
 export function isProbePending(node: PendingOnNode, probe: Probe): boolean {
-  if (probe.kind === 'extension' || probe.kind === 'kernel-argument') return node.hasNewImage;
+  if (probe.kind === 'extension') return isExtensionPending(node, probe.name);
+  if (probe.kind === 'kernel-argument') return isArgumentPending(node, probe.argument);
   if (probe.kind === 'volume') return isVolumePending(node, probe.id);
-  if (probe.kind === 'provisioner-path') return isVolumePending(node);
-  const word = wordInConfig(probe)?.toLowerCase();
-  return (
-    word !== undefined &&
-    node.settings.some(({ document, path, to, content }) =>
-      [document, path, to, content?.to].join(' ').toLowerCase().includes(word),
-    )
-  );
+  if (probe.kind === 'provisioner-path') return isVolumePending(node, probe.volume);
+  const [place, word] = settingOf(probe) ?? [];
+  return node.settings.some(({ document, path, to, content }) => {
+    if (place?.test(`${document} ${path}`) !== true) return false;
+    const words = [document, path, to, content?.to].join(' ').split(/[^\w.-]+/);
+    return word === undefined || words.some((one) => one === word || one.endsWith(`.${word}`));
+  });
 }
 
-/** A word of the setting that the probe verifies. */
-function wordInConfig(probe: Probe): string | undefined {
-  if (probe.kind === 'sysctl') return probe.key;
-  if (probe.kind === 'kernel-module') return probe.name;
+const MODULES = /^KernelModuleConfig| machine\.kernel\./;
+
+/** Where the setting is that the probe verifies, and the word that names it there. */
+function settingOf(probe: Probe): readonly [place: RegExp, word?: string] | undefined {
+  if (probe.kind === 'sysctl') return [/^SysctlConfig| machine\.sysctls/, probe.key];
+  if (probe.kind === 'kernel-module') return [MODULES, probe.name];
   // Talos names a status after its document: `WatchdogTimerStatuses` reports on `WatchdogTimerConfig`.
-  if (probe.kind === 'resource') return probe.type.replace(/(Statuses)?\..*/, '');
-  if (probe.kind === 'watchdog') return 'watchdog';
-  if (probe.kind === 'node-address') return 'validSubnets';
-  if (probe.kind === 'link' || probe.kind === 'link-address') return probe.prefix;
-  return probe.kind === 'file' || probe.kind === 'file-content' ? probe.path.replace(/.*\//, '') : undefined;
+  if (probe.kind === 'resource') return [new RegExp(`^${probe.type.replace(/(Statuses)?\..*/, '')}`)];
+  if (probe.kind === 'watchdog') return [/^WatchdogTimerConfig/];
+  if (probe.kind === 'node-address') return [/\bnodeIP\b/];
+  if (probe.kind === 'link' || probe.kind === 'link-address')
+    return [/^(?!Kube|Sys)\w+Config|network\.interfaces/, probe.prefix];
+  // These files are devices and parameters of modules.
+  return probe.kind === 'file' || probe.kind === 'file-content' ? [MODULES, probe.path.replace(/.*\//, '')] : undefined;
 }

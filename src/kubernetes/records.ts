@@ -23,7 +23,8 @@ export const RECORDS = {
     name: 'ichor-applied',
     on: 'ConfigMap',
     version: 1,
-    holds: 'keyed digests of the settings that the file had for each node; they decide what is removed from a node',
+    holds:
+      'keyed digests of the settings, values and image that the file had for each node; they decide what is removed from a node, and what is pending',
     removed: 'never',
   },
   commits: {

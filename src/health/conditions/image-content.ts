@@ -8,7 +8,7 @@ import { skipped, type HealthCheck } from '../check.ts';
 import { askEach } from '../every-node.ts';
 import { combineNodeAnswers } from '../combined-verdict.ts';
 import type { NodeReaders } from '../probes/node-readers.ts';
-import { pendingOn } from '../pending-edits.ts';
+import { isExtensionPending, pendingOn, type PendingOnNode } from '../pending-edits.ts';
 
 export function imageContent(nodes: NodeReaders): HealthCheck {
   return {
@@ -19,12 +19,17 @@ export function imageContent(nodes: NodeReaders): HealthCheck {
       const machines = input.nodes.filter(({ spec }) => !isContainer(spec));
       if (machines.length === 0) return skipped('containers have no extensions');
       const booted = await askEach(input, machines, (node) => nodes.readerOf(node).image());
-      const expected = (name: string): WantedImage | undefined =>
-        pendingOn(input.pending, name).hasNewImage ? undefined : input.images.get(name);
       const problems = booted.map((answer) =>
         answer.kind === 'unasked'
           ? answer
-          : { ...answer, value: problemOf(answer.value, expected(answer.node.spec.name)) },
+          : {
+              ...answer,
+              value: problemOf(
+                answer.value,
+                input.images.get(answer.node.spec.name),
+                pendingOn(input.pending, answer.node.spec.name),
+              ),
+            },
       );
       const seen = booted.flatMap((answer) =>
         answer.kind === 'asked' ? [`${answer.node.spec.name}: ${contentText(answer.value)}`] : [],
@@ -35,18 +40,25 @@ export function imageContent(nodes: NodeReaders): HealthCheck {
 }
 
 /** Describes how the booted image differs from the wanted one. Undefined if they match, or if the wanted image is unknown. */
-function problemOf({ extensions, schematic }: BootedImage, wanted: WantedImage | undefined): string | undefined {
+function problemOf(
+  { extensions, schematic }: BootedImage,
+  wanted: WantedImage | undefined,
+  pending: PendingOnNode,
+): string | undefined {
   if (wanted === undefined) return undefined;
   if (wanted.extensions === undefined) {
     // The schematic's content is unknown, so compare only its id.
+    if (pending.hasNewImage && pending.imageFaults?.hasOtherSchematic !== true) return undefined;
     const ids = [wanted.schematicId, wanted.schematicIdOlder];
     if (!isFactoryImage(wanted) || schematic === undefined || ids.includes(schematic.id)) return undefined;
     return `runs schematic ${schematic.id.slice(0, 12)}…, not ${wanted.schematicId.slice(0, 12)}…`;
   }
-  const { added, removed } = extensionDrift(
+  const drift = extensionDrift(
     extensions.map(({ name }) => name),
     wanted,
   );
+  const isFault = (name: string): boolean => !isExtensionPending(pending, name);
+  const [added, removed] = [drift.added.filter(isFault), drift.removed.filter(isFault)];
   const parts = [
     ...(added.length === 0 ? [] : [`the image does not have ${added.join(', ')}`]),
     ...(removed.length === 0 ? [] : [`it has ${removed.join(', ')}, which the cluster file does not list`]),

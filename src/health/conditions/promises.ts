@@ -26,6 +26,7 @@ import { askCluster } from '../probes/ask-cluster.ts';
 import { askNode } from '../../observe/probes/ask-node.ts';
 import type { NodeReaders } from '../probes/node-readers.ts';
 import { isProbePending, pendingOn } from '../pending-edits.ts';
+import { patchesKey } from '../../spec/patched.ts';
 
 export interface ExpectedCapability {
   readonly kind: 'hardware' | 'feature';
@@ -42,6 +43,8 @@ interface LocatedAnswer {
   readonly answer: ProbeAnswer;
   /** The probe awaits an edit, on which the node's other probes may depend too. */
   readonly isPending?: boolean;
+  /** The probe reads one setting, and depends on no other. */
+  readonly isDirect?: boolean;
 }
 
 const NOT_APPLIED = 'not applied yet';
@@ -60,7 +63,7 @@ export function capabilityCheck(
       const isAskable = (probe: Probe): boolean => input.kubernetes.kind === 'open' || !needsKubernetes(probe);
       const probesPerNode = capability.nodes.map(({ spec, probes }) => ({ spec, probes: probes.filter(isAskable) }));
       const asked = await Promise.all(probesPerNode.map((node) => runNodeProbes(node, input, { nodes, cluster })));
-      const perNode = asked.filter((own) => !own.some(({ isPending }) => isPending));
+      const perNode = asked.flatMap(withoutPendingAnswers);
       if (perNode.length === 0) return skipped(NOT_APPLIED);
       const shared = probesPerNode[0]?.probes.filter(isClusterProbe) ?? [];
       const ofCluster = await Promise.all(
@@ -87,6 +90,13 @@ export function capabilityCheck(
   };
 }
 
+/** Leaves out a node that awaits an edit, except for the failures that this edit cannot explain. */
+function withoutPendingAnswers(own: readonly LocatedAnswer[]): readonly (readonly LocatedAnswer[])[] {
+  if (!own.some(({ isPending }) => isPending)) return [own];
+  const faults = own.filter(({ answer, isDirect, isPending }) => answer.kind === 'fails' && isDirect && !isPending);
+  return faults.length === 0 ? [] : [faults];
+}
+
 /** Cluster facts shared by all hardware and feature checks. */
 export interface ClusterFacts {
   /** The Node object of a node of the spec, or why there is none. */
@@ -110,6 +120,7 @@ async function runNodeProbes(
   const answered = (probe: Probe, answer: ProbeAnswer): LocatedAnswer => ({
     place: spec.name,
     answer,
+    isDirect: ['extension', 'kernel-argument', 'sysctl'].includes(probe.kind),
     isPending: answer.kind !== 'holds' && isProbePending(pendingOn(input.pending, spec.name), probe),
   });
   // A separate condition reports an unreachable node.
@@ -137,7 +148,7 @@ function isNodeProbe(probe: Probe): probe is NodeProbe {
 function isWanted(probe: Probe, { image, patches }: NodeSpec): boolean {
   if (probe.kind === 'kernel-argument')
     return image.kernelArgs.includes(probe.argument) || !image.kernelArgs.map(keyOf).includes(keyOf(probe.argument));
-  if (probe.kind === 'sysctl') return !patches.some(({ text }) => text.includes(probe.key));
+  if (probe.kind === 'sysctl') return !patchesKey({ patches }, probe.key);
   return true;
 }
 

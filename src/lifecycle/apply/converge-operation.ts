@@ -172,7 +172,10 @@ async function perform(run: Run, begun: ReadonlySet<string> = new Set()): Promis
 /** Records what a failed round has really applied. Kubernetes, which stores the record, may have come up only during that round. */
 async function recordAppliedAfterFailure(deps: RunDeps, signal: AbortSignal): Promise<void> {
   const nodes = deps.cluster.nodes.map(({ name }) => name);
-  const seen = await deps.observer.observe({ nodes, facts: ['identity', 'config'], kubernetes: true }, signal);
+  const seen = await deps.observer.observe(
+    { nodes, facts: ['identity', 'config', 'talos', 'schematic', 'extensions', 'kernelArgs'], kubernetes: true },
+    signal,
+  );
   await deps.recordApplied?.('begun', seen, signal);
 }
 

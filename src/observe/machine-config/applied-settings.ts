@@ -15,6 +15,8 @@ export interface AppliedRecord {
   readonly found: AppliedSettings;
   /** Settings of the file that no run has seen on the node yet. `applied` lists them as soon as a run is about to send them. */
   readonly unconfirmed?: AppliedSettings;
+  /** The entries of `applied-values.ts`. Ichor up to 0.6.0 drops them when it writes the record. */
+  readonly values?: AppliedSettings;
 }
 
 /** The length of a truncated digest: long enough to distinguish hundreds of settings, short enough to fit a thousand nodes in one object. */
@@ -24,6 +26,7 @@ const KEYS = {
   applied: { all: '_all', node: '' },
   found: { all: '_found', node: '_found.' },
   unconfirmed: { all: '_unconfirmed', node: '_unconfirmed.' },
+  values: { all: '_values', node: '_values.', digits: 2 * MARK_DIGITS },
 } as const;
 
 export function markOf(digest: Digest, place: string): string {
@@ -41,19 +44,26 @@ export function writeApplied({
   applied,
   found,
   unconfirmed = new Map(),
+  values = new Map(),
 }: AppliedRecord): Readonly<Record<string, string>> {
   return {
     ...serializeSettings(applied, KEYS.applied),
     ...(found.size === 0 ? {} : serializeSettings(found, KEYS.found)),
     ...(unconfirmed.size === 0 ? {} : serializeSettings(unconfirmed, KEYS.unconfirmed)),
+    ...(values.size === 0 ? {} : serializeSettings(values, KEYS.values)),
   };
 }
 
 export function readApplied(data: Readonly<Record<string, string>>): AppliedRecord {
   const listOf = (keys: Keys): AppliedSettings =>
     parseSettings(new Map(Object.entries(data).filter(([key]) => keysOf(key) === keys)), keys);
-  const unconfirmed = listOf(KEYS.unconfirmed);
-  return { applied: listOf(KEYS.applied), found: listOf(KEYS.found), ...(unconfirmed.size > 0 && { unconfirmed }) };
+  const [unconfirmed, values] = [listOf(KEYS.unconfirmed), listOf(KEYS.values)];
+  return {
+    applied: listOf(KEYS.applied),
+    found: listOf(KEYS.found),
+    ...(unconfirmed.size > 0 && { unconfirmed }),
+    ...(values.size > 0 && { values }),
+  };
 }
 
 /** The settings of the file that the node is known to have had. */
@@ -63,7 +73,10 @@ export function confirmedMarks(record: AppliedRecord | undefined, node: string):
 }
 
 function keysOf(key: string): Keys {
-  return [KEYS.found, KEYS.unconfirmed].find(({ all, node }) => key === all || key.startsWith(node)) ?? KEYS.applied;
+  return (
+    [KEYS.found, KEYS.unconfirmed, KEYS.values].find(({ all, node }) => key === all || key.startsWith(node)) ??
+    KEYS.applied
+  );
 }
 
 interface Keys {
@@ -71,6 +84,7 @@ interface Keys {
   readonly all: string;
   /** The key prefix before a node's name. */
   readonly node: string;
+  readonly digits?: number;
 }
 
 function serializeSettings(settings: AppliedSettings, keys: Keys): Readonly<Record<string, string>> {
@@ -85,11 +99,11 @@ function serializeSettings(settings: AppliedSettings, keys: Keys): Readonly<Reco
 }
 
 function parseSettings(data: ReadonlyMap<string, string>, keys: Keys): AppliedSettings {
-  const common = marksIn(data.get(keys.all) ?? '');
+  const common = marksIn(data.get(keys.all) ?? '', keys);
   return new Map(
     [...data]
       .filter(([key]) => key !== keys.all)
-      .map(([key, text]) => [key.slice(keys.node.length), new Set([...common, ...marksIn(text)])]),
+      .map(([key, text]) => [key.slice(keys.node.length), new Set([...common, ...marksIn(text, keys)])]),
   );
 }
 
@@ -97,6 +111,6 @@ function joinMarks(marks: readonly string[]): string {
   return marks.toSorted().join('');
 }
 
-function marksIn(text: string): readonly string[] {
-  return text.match(new RegExp(`[0-9a-f]{${MARK_DIGITS}}`, 'g')) ?? [];
+function marksIn(text: string, { digits = MARK_DIGITS }: Keys): readonly string[] {
+  return text.match(new RegExp(`[0-9a-f]{${digits}}`, 'g')) ?? [];
 }

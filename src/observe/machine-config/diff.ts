@@ -147,13 +147,34 @@ export function settingIdsIn(config: string): readonly string[] {
 function settingIdsUnder(document: string, steps: readonly string[], value: unknown): readonly string[] {
   if (isRecord(value) && !isEmptySetting(value))
     return Object.entries(value).flatMap(([key, inner]) => settingIdsUnder(document, [...steps, key], inner));
-  const entries = Array.isArray(value) ? value.map((entry) => [entryKey(entry), entry] as const) : [];
-  // If a list's entries have no unique keys, the whole list counts as one setting.
-  if (entries.length === 0 || new Map(entries).size < entries.length) return [settingId(document, steps)];
+  const entries = keyedEntries(value);
+  if (entries === undefined) return [settingId(document, steps)];
   return entries.flatMap(([key, entry]) => {
     const inner = [...steps, `[${key}]`];
     return [settingId(document, inner), ...(isRecord(entry) ? settingIdsUnder(document, inner, entry) : [])];
   });
+}
+
+/** The value of each single setting, by its id. A list's own value is the order of its entries. */
+export function settingValuesIn(config: string): ReadonlyMap<string, unknown> {
+  const values = new Map<string, unknown>();
+  const add = (document: string, steps: readonly string[], value: unknown): void => {
+    if (isRecord(value) && !isEmptySetting(value)) {
+      for (const [key, inner] of Object.entries(value)) add(document, [...steps, key], inner);
+      return;
+    }
+    const entries = keyedEntries(value);
+    values.set(settingId(document, steps), entries?.map(([key]) => key) ?? value);
+    for (const [key, entry] of entries ?? []) add(document, [...steps, `[${key}]`], entry);
+  };
+  for (const [document, value] of parseConfig(config)) add(document, [], withoutEmpty(value));
+  return values;
+}
+
+/** Undefined unless the value is a list whose entries have unique keys. Any other list counts as one setting. */
+function keyedEntries(value: unknown): readonly (readonly [string, unknown])[] | undefined {
+  const entries = Array.isArray(value) ? value.map((entry) => [entryKey(entry), entry] as const) : [];
+  return entries.length === 0 || new Map(entries).size < entries.length ? undefined : entries;
 }
 
 function textOf(value: unknown, talos: string): readonly string[] {

@@ -9,7 +9,7 @@ export const changePending: Rule = {
   reads: ['observation'],
   normalDuring: ['run'],
   title: 'The cluster file has changes that are not applied yet',
-  why: 'This is no fault. The health checks expect a change only once it is applied.',
+  why: 'The file differs from what was last applied: it was edited since, or somebody has applied another version of it. The health checks expect a change only once it is applied.',
   remedy: [inspect('ichor plan'), ' shows the steps, and what they wait for.'],
   find: onCluster(
     ({ pending }) =>

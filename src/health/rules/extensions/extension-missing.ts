@@ -2,7 +2,7 @@ import { diffExtensions } from '../../../images/drift.ts';
 import type { Rule } from '../../rule.ts';
 import { onNodes } from '../../search.ts';
 import { cure } from '../../remedy.ts';
-import { pendingOn } from '../../pending-edits.ts';
+import { isExtensionPending, pendingOn } from '../../pending-edits.ts';
 
 export const extensionMissing: Rule = {
   id: 'extension-missing',
@@ -15,10 +15,11 @@ export const extensionMissing: Rule = {
   remedy: ['Run ', cure('ichor apply'), ': it upgrades the node to the image with the extension.'],
   find: onNodes(
     ({ facts: { extensions }, name: node, wanted, isContainer }, { pending }) =>
-      !pendingOn(pending, node).hasNewImage &&
       extensions !== undefined &&
       !isContainer && {
-        evidence: diffExtensions(extensions, wanted.extensions ?? []).added.map((name) => `missing: ${name}`),
+        evidence: diffExtensions(extensions, wanted.extensions ?? [])
+          .added.filter((name) => !isExtensionPending(pendingOn(pending, node), name))
+          .map((name) => `missing: ${name}`),
       },
   ),
 };

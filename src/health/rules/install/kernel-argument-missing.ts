@@ -2,7 +2,7 @@ import { shownArgument } from '../../../observe/machine-config/redact.ts';
 import type { Rule } from '../../rule.ts';
 import { onNodes } from '../../search.ts';
 import { conditional } from '../../remedy.ts';
-import { pendingOn } from '../../pending-edits.ts';
+import { isArgumentPending, pendingOn } from '../../pending-edits.ts';
 
 export const kernelArgumentMissing: Rule = {
   id: 'kernel-argument-missing',
@@ -20,11 +20,11 @@ export const kernelArgumentMissing: Rule = {
   ],
   find: onNodes(
     ({ facts: { kernelArgs }, name: node, wanted, isContainer }, { pending }) =>
-      !pendingOn(pending, node).hasNewImage &&
       kernelArgs !== undefined &&
       !isContainer && {
         evidence: (wanted.kernelArgs ?? [])
           .filter((word) => !word.startsWith('-') && !kernelArgs.commandLine.includes(shownArgument(word)))
+          .filter((word) => !isArgumentPending(pendingOn(pending, node), word))
           .map((word) => `missing: ${shownArgument(word)}`),
       },
   ),

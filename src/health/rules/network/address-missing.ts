@@ -22,7 +22,9 @@ export const addressMissing: Rule = {
     const isConfigured = node.config?.links.some(({ addresses }) =>
       addresses.some((one) => one.startsWith(`${address}/`)),
     );
-    const isPending = pendingOn(pending, node.name).settings.some(({ effect }) => effect?.kind === 'network');
+    const isPending = pendingOn(pending, node.name).settings.some(
+      ({ effect, to, content }) => effect?.kind === 'network' && `${to} ${content?.to}`.includes(`${address}/`),
+    );
     if (isConfigured === false && isPending) return false;
     return {
       ...(isConfigured === true

@@ -3,7 +3,7 @@
  * setting deleted from the file from one added on a node.
  */
 import type { Notes } from '../../../store/notes.ts';
-import { canonicalConfig } from '../../../observe/machine-config/canonical.ts';
+import { comparedForm } from '../../../observe/machine-config/compared-form.ts';
 import {
   confirmedMarks,
   enclosingIds,
@@ -28,7 +28,10 @@ import { noteSentSettings, readSentSettings, sentSettingKey } from '../../../obs
 import { putRecord, RECORDS } from '../../../kubernetes/records.ts';
 import { recordVariables, type VariableDeps } from '../../../observe/observer/retired-variables.ts';
 import { traitsOf } from '../step/step-kind.ts';
+import type { WantedImage } from '../../../images/drift.ts';
 import type { Step } from '../step/step.ts';
+import { appliedValueEntries } from './record-values.ts';
+import { AppliedValues } from '../../../observe/machine-config/applied-values.ts';
 
 /** At the `begun` stage, settings that were deleted from the file stay in the record, since a staged config may still apply them. */
 export type ApplyStage = 'begun' | 'done';
@@ -39,6 +42,7 @@ export interface RecordDeps extends VariableDeps {
   readonly sending?: readonly Step[] | undefined;
   readonly observer: Pick<LiveObserver, 'kubernetes'>;
   readonly rendered: ReadonlyMap<string, WantedConfig>;
+  readonly images: ReadonlyMap<string, WantedImage>;
   readonly notes?: Notes;
 }
 
@@ -89,7 +93,12 @@ export async function recordApplied(deps: RecordDeps, observation: Observation, 
         found.set(name, new Set(others));
       }
     }
-    const data = writeApplied({ applied, found, unconfirmed: unconfirmedMarks(deps, observation, before) });
+    const data = writeApplied({
+      applied,
+      found,
+      unconfirmed: unconfirmedMarks(deps, observation, before),
+      values: recordedValues(deps, observation, applied, before),
+    });
     if (before !== undefined && canonicalJson(writeApplied(before)) === canonicalJson(data)) return;
     await putRecord(session.objects, RECORDS.applied, { data }, { signal });
   } catch {
@@ -97,7 +106,25 @@ export async function recordApplied(deps: RecordDeps, observation: Observation, 
   }
 }
 
-/** A run may end before it sends a setting, which is then still pending and not lost. A node that was not read keeps its entry. */
+/** A node that was not read keeps its entry. */
+function recordedValues(
+  { rendered, images, digest }: RecordDeps,
+  observation: Observation,
+  applied: AppliedSettings,
+  record?: AppliedRecord,
+): AppliedSettings {
+  const values = new Map([...(record?.values ?? [])].filter(([node]) => applied.has(node)));
+  for (const seen of observation.nodes) {
+    const [config, wanted, marks] = [valueOf(seen.facts.config), rendered.get(seen.node), applied.get(seen.node)];
+    const form = config && wanted && comparedForm(config, wanted, digest);
+    if (form === undefined || marks === undefined) continue;
+    const before = AppliedValues.of(record?.values?.get(recordedName(seen, record)), digest);
+    values.set(seen.node, appliedValueEntries({ seen, form, image: images.get(seen.node), before, marks, digest }));
+  }
+  return values;
+}
+
+/** A run may end before it sends a setting, which Ichor 0.6.0 must not take for a lost one. A node that was not read keeps its entry. */
 function unconfirmedMarks(deps: RecordDeps, { nodes }: Observation, before?: AppliedRecord): AppliedSettings {
   const marks = new Map(before?.unconfirmed ?? []);
   for (const seen of nodes) {
@@ -106,7 +133,7 @@ function unconfirmedMarks(deps: RecordDeps, { nodes }: Observation, before?: App
     if (config === undefined || wanted === undefined) continue;
     const added = config.differences.filter(({ change, isInert }) => change === 'added' && isInert !== true);
     const places = new Set(added.map(({ place }) => place));
-    const form = places.size === 0 ? undefined : comparedForm(deps, { node, config, wanted });
+    const form = places.size === 0 ? undefined : comparedForm(config, wanted, deps.digest);
     const confirmed = confirmedMarks(before, recordedName(seen, before));
     const lacking = (form === undefined ? [] : settingIdsIn(form))
       .filter((id) => enclosingIds(id).some((one) => places.has(deps.digest(one))))
@@ -145,7 +172,7 @@ function marksOf(
   { node, config, wanted }: ComparedNode,
   wasClaimed: (mark: string) => boolean,
 ): { readonly claimed: readonly string[]; readonly unsent: ReadonlySet<string> } | undefined {
-  const form = comparedForm({ digest }, { node, config, wanted });
+  const form = comparedForm(config, wanted, digest);
   if (form === undefined) return undefined;
   const staged = [...(config.wantedStored ?? []), ...(config.unwantedStored ?? [])].map(({ place }) => place);
   const sent = sending.flatMap((step) => (step.node === node ? (traitsOf(step).sends ?? []) : []));
@@ -164,14 +191,6 @@ function marksOf(
     claimed: settings.flatMap(({ mark, isUnsent }) => (isUnsent ? [] : mark)),
     unsent: new Set(settings.flatMap(({ mark, isUnsent }) => (isUnsent ? mark : []))),
   };
-}
-
-function comparedForm({ digest }: Pick<RecordDeps, 'digest'>, { config, wanted }: ComparedNode): string | undefined {
-  const isCompared = (form: string): boolean => digest(canonicalConfig(form)) === config.wantedDigest;
-  return (
-    [wanted.config, ...(wanted.released === undefined ? [] : [wanted.released])].find(isCompared) ??
-    wanted.older?.().find(isCompared)
-  );
 }
 
 function hasPlace(difference: ConfigDifference): difference is ConfigDifference & { readonly place: string } {

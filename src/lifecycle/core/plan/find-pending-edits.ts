@@ -2,34 +2,36 @@
 import { groupBy } from '../../../base/node-names.ts';
 import { isContainer } from '../../../catalog/platforms.ts';
 import type { PendingEdits, PendingOnNode } from '../../../health/pending-edits.ts';
-import { isFactoryImage, type WantedImage } from '../../../images/drift.ts';
-import { installerRecord } from '../../../observe/facts/installer.ts';
+import type { WantedImage } from '../../../images/drift.ts';
 import { introducesVip, isEndpointChange } from '../../../observe/facts/new-endpoint.ts';
-import { nodeIn, valueOf, type NodeObservation, type Observation } from '../../../observe/facts/observation.ts';
+import { nodeIn, valueOf, type Observation } from '../../../observe/facts/observation.ts';
 import { isUnknownToCluster, unlistedMachines } from '../../../observe/inventory/unlisted.ts';
 import type { ConfigDifference } from '../../../observe/machine-config/diff.ts';
 import { isKubernetesImage } from '../../../observe/machine-config/kubernetes-images.ts';
 import { hostOfUrl } from '../../../spec/ip.ts';
 import { controlPlanes, type Cluster, type Endpoint } from '../../../spec/model.ts';
 import { traitsOf } from '../step/step-kind.ts';
-import { findLostSettings, type RecordSource } from './lost-settings.ts';
+import { editedSettings, type EditSource } from './edited-settings.ts';
+import type { AppliedRecord } from '../../../observe/machine-config/applied-settings.ts';
 import { nodesText, settingsText } from './pending-text.ts';
 import { isEmpty, type Plan } from './plan.ts';
-import { nodeImageDrift } from './image-drift.ts';
+import { imageFaults, imageValue, isImageNew, isInstallerChange } from './pending-image.ts';
+import { AppliedValues, IMAGE_ID } from '../../../observe/machine-config/applied-values.ts';
+import { recordedName } from '../../../observe/observer/former-settings.ts';
 
-export interface PendingInput extends RecordSource {
+export interface PendingInput extends EditSource {
   readonly cluster: Cluster;
   readonly images: ReadonlyMap<string, WantedImage>;
   readonly observation: Observation;
   readonly plan: Plan;
-  /** The configs have samples for their secrets, so a value that differs may be no edit. */
-  readonly hasSamples: boolean;
+  /** Undefined if the record is missing or cannot be read. */
+  readonly readRecord: () => Promise<AppliedRecord | undefined>;
 }
 
 export async function findPendingEdits(input: PendingInput): Promise<PendingEdits> {
   const { cluster, observation, plan, hasSamples } = input;
-  const compared = await Promise.all(comparedNodes(input).map((node) => withoutLostSettings(node, input)));
-  const nodes = compared.filter(({ hasNewImage, settings }) => hasNewImage || settings.length > 0);
+  const compared = await Promise.all(comparedNodes(input).map((node) => provenEdits(node, input)));
+  const nodes = compared.filter(hasEdits);
   const newNodes = await findNewNodes(input);
   const addons = [...plan.steps, ...(plan.held ?? []).map(({ step }) => step)].flatMap((step) =>
     step.impact === 'none' || traitsOf(step).addon?.isUnseen === true ? [] : (traitsOf(step).addon ?? []),
@@ -72,27 +74,26 @@ function comparedNodes({ cluster, images, observation, plan }: PendingInput): re
   });
 }
 
-async function withoutLostSettings(node: PendingOnNode, input: PendingInput): Promise<PendingOnNode> {
-  const seen = nodeIn(input.observation, node.name);
-  const lost = new Set(seen && (await findLostSettings(input, seen, node.settings)));
-  return { ...node, settings: node.settings.filter((one) => !lost.has(one)) };
+/** Keeps what differs from the record of applied values. Reads the record only if the node differs from the file. */
+async function provenEdits(node: PendingOnNode, input: PendingInput): Promise<PendingOnNode> {
+  const { name } = node;
+  const [seen, image] = [nodeIn(input.observation, name), input.images.get(name)];
+  if (seen === undefined || !hasEdits(node)) return node;
+  const record = await input.readRecord();
+  const applied = AppliedValues.of(record?.values?.get(recordedName(seen, record)), input.digest);
+  if (applied === undefined)
+    return { name, hasNewImage: false, settings: node.settings.filter(({ change }) => change === 'removed') };
+  const hasNewImage = node.hasNewImage && image !== undefined && applied.hasOtherThan(IMAGE_ID, imageValue(image));
+  return {
+    name,
+    hasNewImage,
+    ...(hasNewImage && { imageFaults: imageFaults(seen, image, applied) }),
+    settings: editedSettings(input, seen, node.settings, applied),
+  };
 }
 
-/** An install or upgrade leaves the image's name in the config or on the Node, even if the node then boots another one. */
-function isImageNew(seen: NodeObservation, wanted: WantedImage): boolean {
-  const { facts } = seen;
-  if (installerRecord(seen)?.image === wanted.installer) return false;
-  if (!isFactoryImage(wanted)) return valueOf(facts.config)?.differences.some(isInstallerChange) === true;
-  const [named, image] = [valueOf(facts.configKinds), nodeImageDrift(seen, wanted)];
-  if (named === undefined || image.kind !== 'differs') return false;
-  const isNamed = [wanted.schematicId, wanted.schematicIdOlder].some(
-    (id) => id !== undefined && id === named.installerSchematic,
-  );
-  return !isNamed && image.drift.reasons.some(({ kind }) => kind === 'schematic');
-}
-
-function isInstallerChange({ path }: ConfigDifference): boolean {
-  return /\b(install|installer)\.image$/.test(path);
+function hasEdits({ hasNewImage, settings }: PendingOnNode): boolean {
+  return hasNewImage || settings.length > 0;
 }
 
 async function findNewNodes({ cluster, observation, readRecord }: PendingInput): Promise<readonly string[]> {
