@@ -37,6 +37,14 @@ export async function encryptAgeStream(
   return encrypter.encrypt(ReadableStream.from(chunks));
 }
 
+/** False if one of them is an SSH key, a plugin's key or no age recipient at all. */
+export function canEncryptFor(recipients: readonly string[]): Promise<boolean> {
+  return encrypterFor(recipients).then(
+    () => true,
+    () => false,
+  );
+}
+
 async function encrypterFor(recipients: readonly string[]): Promise<Encrypter> {
   const age = await import('age-encryption');
   const encrypter = new age.Encrypter();

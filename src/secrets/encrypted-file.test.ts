@@ -38,14 +38,14 @@ describe('file encryption', () => {
     expect(checkPlaintextSecrets([{ path, text: readFileSync(path, 'utf8') }])).toEqual([]);
   });
 
-  test('rotation keeps the recipients, and reports how .sops.yaml differs', async () => {
+  test('rotation keeps the recipients, although .sops.yaml differs', async () => {
     const path = file('keys.yaml', 'a: 1\n');
     await encryptFile({ path, recipients: [alice.recipient], identities: keysOf(alice), ...at });
     file('.sops.yaml', `creation_rules: [{ age: ${bob.recipient} }]\n`);
 
     const rotated = await rotateFile({ path, identities: keysOf(alice), ...at });
 
-    expect(rotated).toEqual({ recipients: [alice.recipient], unlisted: [alice.recipient], omitted: [bob.recipient] });
+    expect(rotated).toEqual({ recipients: [alice.recipient], removed: [] });
   });
 
   test.each([
@@ -84,9 +84,9 @@ describe('file encryption', () => {
     await encryptFile({ path, identities: keysOf(alice), ...at });
     const options = { path, identities: keysOf(alice), ...at };
 
-    expect(await updateRecipients(options)).toBe(false);
+    expect(await updateRecipients(options)).toBeUndefined();
     file('.sops.yaml', `creation_rules: [{ age: "${alice.recipient}, ${bob.recipient}" }]\n`);
-    expect(await updateRecipients(options)).toBe(true);
+    expect(await updateRecipients(options)).toMatchObject({ removed: [] });
 
     expect(new TextDecoder().decode(await decryptFile(path, keysOf(bob)))).toBe('a: 1\n');
   });

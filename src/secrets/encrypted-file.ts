@@ -15,13 +15,11 @@ import { missingKeyHint, type Identities } from './identities.ts';
 import { createPrivateFile, readOptionalFile, replacePrivateFile } from './private-file.ts';
 import { findCreationRule } from './sops/creation-rules.ts';
 import {
-  changeRecipients,
   decryptSops,
   encryptSops,
   isSopsText,
   openSops,
   plainText,
-  rotateSops,
   type OpenedSops,
   type SopsEncryption,
 } from './sops/file.ts';
@@ -31,13 +29,14 @@ import { isMeantReadable, readableSecrets, refuseFalselyEncrypted, requireSealed
 import { repairSops } from './repair.ts';
 import { isEncryptedText } from './sops/cipher.ts';
 import { writtenObjects } from './written-values.ts';
+import { changeRecipients, rotateSops, withNewDataKey } from './sops/rekey.ts';
 
 export interface EncryptFileOptions {
   readonly path: string;
   /** Defaults to the recipients in the nearest `.sops.yaml`. */
   readonly recipients?: readonly string[];
-  /** Asked only if there is no `.sops.yaml` either. */
-  readonly fallbackRecipients?: () => Promise<readonly string[]>;
+  /** Asked only if `.sops.yaml` has no rule for the file. It takes the place of `recipients`. */
+  readonly fallback?: () => Promise<SopsEncryption>;
   /** The advice if no recipient is found, for a command without `--age`. */
   readonly recipientHint?: string;
   readonly now: Date;
@@ -57,6 +56,8 @@ export interface EncryptedFile {
   /** The keys that the rule has left readable, in a file of which Ichor cannot know every secret. */
   readonly leftReadable?: readonly string[];
 }
+
+export type RecipientChange = Readonly<Record<'recipients' | 'removed', readonly string[]>>;
 
 /** Encrypts a file in place, or repairs a SOPS file that has readable secrets. Plaintext copies in Git or in backups remain. */
 export async function encryptFile(options: ChangeFileOptions): Promise<EncryptedFile> {
@@ -103,13 +104,14 @@ function repairFile(options: ChangeFileOptions): Promise<EncryptedFile> {
   return withKeysAndLock(options, async (identities) => {
     const { path, now, random } = options;
     const broken = await openSops(textOf(readBytes(path)) ?? '', path, identities);
+    const context = { file: path, now, random };
     // The result is opened before it replaces what may be the only copy.
-    const opened = await openSops(repairSops(broken, { file: path, now, random }), path, identities);
+    const opened = await openSops(repairSops(await withNewDataKey(broken, context), context), path, identities);
     const present = opened.metadata.age.map(({ recipient }) => recipient);
     const recipients = [...new Set([...present, ...(options.recipients ?? [])])];
     await replacePrivateFile(
       path,
-      recipients.length > present.length ? await changeRecipients(opened, recipients) : opened.text,
+      recipients.length > present.length ? await changeRecipients(opened, recipients, context) : opened.text,
     );
     return { path, form: 'sops', recipients, plain: plainText(opened) };
   });
@@ -147,9 +149,7 @@ export async function decryptFile(path: string, identities: () => Promise<Identi
 }
 
 /** Re-encrypts a file with a new key. Unless recipients are given, a SOPS file keeps its own and an age file uses those of `.sops.yaml`. */
-export function rotateFile(
-  options: ChangeFileOptions,
-): Promise<Record<'recipients' | 'unlisted' | 'omitted', readonly string[]>> {
+export function rotateFile(options: ChangeFileOptions): Promise<RecipientChange> {
   return withKeysAndLock(options, async (identities) => {
     const { path } = options;
     const content = readBytes(path);
@@ -157,37 +157,33 @@ export function rotateFile(
       const { recipients } = await encryptionOf(options);
       const plain = await decryptFile(path, async () => identities);
       await replacePrivateFile(path, await encryptAge(plain, { recipients, armor: textOf(content) !== undefined }));
-      return { recipients, unlisted: [], omitted: [] };
+      // An age file does not list its recipients. The rule is the best guess at who they were.
+      const rule = await findCreationRule(path, readOptionalFile).catch(() => undefined);
+      return changeOf(rule?.recipients ?? [], recipients);
     }
     const opened = await openSealed(path, identities);
     const context = { file: path, now: options.now, random: options.random };
     await replacePrivateFile(path, await rotateSops(opened, context, options.recipients));
-    if (options.recipients !== undefined) return { recipients: options.recipients, unlisted: [], omitted: [] };
-    // A SOPS file keeps its recipients, as with `sops rotate`. `unlisted` are those that .sops.yaml no longer has; `omitted` are only there.
-    const recipients = opened.metadata.age.map(({ recipient }) => recipient);
-    const listed = (await encryptionOf(options).catch(() => undefined))?.recipients ?? recipients;
-    return {
-      recipients,
-      unlisted: recipients.filter((one) => !listed.includes(one)),
-      omitted: listed.filter((one) => !recipients.includes(one)),
-    };
+    const present = opened.metadata.age.map(({ recipient }) => recipient);
+    return changeOf(present, options.recipients ?? present);
   });
 }
 
-/**
- * Like `sops updatekeys`: sets the recipients to the given ones or those of `.sops.yaml`, without touching values. Returns false if nothing
- * changed.
- */
-export function updateRecipients(options: ChangeFileOptions): Promise<boolean> {
+/** Sets the recipients to the given ones or those of `.sops.yaml`. Returns undefined if the file has them already. */
+export function updateRecipients(options: ChangeFileOptions): Promise<RecipientChange | undefined> {
   return withKeysAndLock(options, async (identities) => {
     const { path } = options;
     const opened = await openSealed(path, identities);
     const { recipients } = await encryptionOf(options);
     const present = opened.metadata.age.map((entry) => entry.recipient);
-    if (isSameSet(present, recipients)) return false;
-    await replacePrivateFile(path, await changeRecipients(opened, recipients));
-    return true;
+    if (isSameSet(present, recipients)) return undefined;
+    await replacePrivateFile(path, await changeRecipients(opened, recipients, { ...options, file: path }));
+    return changeOf(present, recipients);
   });
+}
+
+function changeOf(before: readonly string[], recipients: readonly string[]): RecipientChange {
+  return { recipients, removed: before.filter((one) => !recipients.includes(one)) };
 }
 
 /** Creates a SOPS file with one value, which never reaches the disk in the clear. Returns its recipients, or undefined if the file exists. */
@@ -213,7 +209,7 @@ export async function createFileWithValue(
   return isCreated ? encryption.recipients : undefined;
 }
 
-/** Sets one value of a SOPS file in place; comments and order stay. */
+/** Sets one value of a SOPS file in place, under a new data key. Comments, order and recipients stay. */
 export function setFileValue(
   options: Omit<ChangeFileOptions, 'recipients'>,
   keys: readonly string[],
@@ -222,7 +218,8 @@ export function setFileValue(
   return withKeysAndLock(options, async (identities) => {
     const { path } = options;
     const opened = await openSealed(path, identities);
-    const text = setSopsValue(opened, keys, value, { file: path, now: options.now, random: options.random });
+    const context = { file: path, now: options.now, random: options.random };
+    const text = setSopsValue(await withNewDataKey(opened, context), keys, value, context);
     const { rule } = opened.metadata;
     const sealed = requireSealed(text, path, {
       isSecret: (at) => at.join('.') === keys.join('.') && !isMeantReadable(at),
@@ -254,13 +251,12 @@ async function encryptionOf(options: EncryptFileOptions): Promise<SopsEncryption
     if (options.recipients === undefined) throw reason;
     return undefined;
   });
-  if (options.recipients !== undefined) return { ...rule, recipients: options.recipients };
-  if (rule !== undefined) return rule;
-  const recipients = (await options.fallbackRecipients?.()) ?? [];
-  if (recipients.length > 0) return { recipients };
+  if (rule !== undefined) return { ...rule, recipients: options.recipients ?? rule.recipients };
+  const fallback = (await options.fallback?.()) ?? { recipients: options.recipients ?? [] };
+  if (fallback.recipients.length > 0) return fallback;
   throw new IchorError(
     'secret-unavailable',
-    `${options.path} cannot be encrypted: no recipient was given, and no .sops.yaml is in its folder or above`,
+    `${options.path} cannot be encrypted: no recipient was given, and no .sops.yaml with rules is in its folder or above`,
     {
       hint: options.recipientHint ?? 'Pass a public key with --age age1…, or write a .sops.yaml.',
     },

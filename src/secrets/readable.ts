@@ -17,7 +17,7 @@ import { secretsByShape, type ShapedSecret } from './secret-shapes.ts';
 import { isEncryptedText } from './sops/cipher.ts';
 import { isSopsText } from './sops/file.ts';
 import { DEFAULT_RULE } from './sops/rules.ts';
-import { isYamlMaps, writtenObjects, type WrittenObject, type WrittenValue } from './written-values.ts';
+import { decodedText, isYamlMaps, writtenObjects, type WrittenObject, type WrittenValue } from './written-values.ts';
 
 /** It never has the value. */
 export interface ReadableSecret extends ShapedSecret {
@@ -150,7 +150,7 @@ function isSecretIn({ kind, values }: WrittenObject, value: WrittenValue, judges
     if (key.endsWith(LAST_APPLIED)) return readableSecrets(text).length > 0;
     if (path.length !== 2 || (path[0] !== 'data' && path[0] !== 'stringData') || PUBLIC_KEYS.has(key)) return false;
     // Argo CD lists even public repositories in Secrets. Elsewhere a URL may be a webhook's.
-    const isAddress = /^(?:url|server)$/.test(key) && !hasSecretUrl(decoded(value).replace('ssh://', ''));
+    const isAddress = /^(?:url|server)$/.test(key) && !hasSecretUrl(decodedText(value).replace('ssh://', ''));
     return !(isAddress && values.some((one) => one.path.at(-1) === 'argocd.argoproj.io/secret-type'));
   }
   // In an object, these keys name a Secret.
@@ -167,7 +167,7 @@ const PLACEHOLDERS = [
 const VARIABLE = /\$\{\w+[^{}\n]*\}|\$\([A-Z_][A-Z\d_]*\)|\{\{[^{}\n]+\}\}/;
 
 function isHarmless({ kind }: WrittenObject, value: WrittenValue): boolean {
-  return [value.text, ...(kind === 'secret' ? [decoded(value)] : [])].some((written) => {
+  return [value.text, ...(kind === 'secret' ? [decodedText(value)] : [])].some((written) => {
     const text = written.trim();
     if (isPlaceholder(text)) return true;
     // Flux also decrypts a SOPS file that is the value of a Secret.
@@ -194,10 +194,4 @@ function hasSecretBesideVariables(text: string, { path, variable = '' }: Written
   return [rest, rest.replaceAll(WITH_DEFAULT, '$2')].some(
     (one) => assignsSecret(one) || findSecretsByPattern(one).length > 0,
   );
-}
-
-/** Binary data stays in base64, so that it cannot resemble a placeholder by chance. */
-function decoded({ path, text }: WrittenValue): string {
-  const plain = path[0] === 'data' ? Buffer.from(text, 'base64').toString() : text;
-  return plain === '' || plain.includes('\uFFFD') ? text : plain;
 }

@@ -1,4 +1,4 @@
-/** Atomically replaces the content of a bundle file, keeping its encryption and recipients. */
+/** Atomically replaces the content of a bundle file, keeping its encryption and recipients. It gets a new data key. */
 import { IchorError } from '../base/errors.ts';
 import type { Random } from '../base/system.ts';
 import type { SecretsBundle } from '../talos/secrets-bundle.ts';
@@ -12,6 +12,7 @@ import { replaceSopsContent } from './sops/edit.ts';
 import { isSopsText, openSops } from './sops/file.ts';
 import { hasValsReferences } from './vals.ts';
 import { refuseFalselyEncrypted, requireSealed } from './readable.ts';
+import { withNewDataKey } from './sops/rekey.ts';
 
 export interface BundleRewrite extends Omit<LoadBundleOptions, 'now'> {
   readonly now: Date;
@@ -39,7 +40,8 @@ export async function protectedText(file: BundleRewrite, bundle: SecretsBundle):
   if (isSopsText(present)) {
     const opened = await openSops(present, path, await file.identities());
     refuseFalselyEncrypted(present, path);
-    return requireSealed(replaceSopsContent(opened, plain, { file: path, now, random }), path, {
+    const context = { file: path, now, random };
+    return requireSealed(replaceSopsContent(await withNewDataKey(opened, context), plain, context), path, {
       hint: 'Decrypt the file, and encrypt it again without encrypted_regex or similar options.',
     });
   }

@@ -44,6 +44,12 @@ export function isYamlMaps(text: string): boolean {
   );
 }
 
+/** The value of a Secret's key. Binary data stays in base64, so that it cannot resemble a placeholder by chance. */
+export function decodedText({ path, text }: WrittenValue): string {
+  const plain = path[0] === 'data' ? Buffer.from(text, 'base64').toString() : text;
+  return plain === '' || plain.includes('\uFFFD') ? text : plain;
+}
+
 function kindOf(map: YAMLMap): WrittenObject['kind'] {
   if (map.has('trustdinfo') && map.has('certs')) return 'bundle';
   const kind = map.get('kind');

@@ -40,6 +40,15 @@ export function secretSourcesOf(cluster: Cluster): readonly SecretSource[] {
   ];
 }
 
+/** The files that Ichor itself decrypts for this cluster, if they are encrypted. The bundle is the first. */
+export function encryptableFilesOf(cluster: Cluster): readonly string[] {
+  const others = secretSourcesOf(cluster).flatMap((source) => {
+    if (source.kind !== 'reference') return source.file;
+    return source.reference.kind === 'sops' ? source.reference.path : [];
+  });
+  return [...new Set([cluster.secrets, ...others])];
+}
+
 export function manifestSource(cluster: Cluster, file: string): ManifestSource {
   return { kind: secretFilesOf(cluster).includes(file) ? 'secrets' : 'manifests', file };
 }

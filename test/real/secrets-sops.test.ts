@@ -10,9 +10,10 @@ import { decryptAge, encryptAge, generateIdentity } from '../../src/secrets/age.
 import { type Identities } from '../../src/secrets/identities.ts';
 import { findCreationRule } from '../../src/secrets/sops/creation-rules.ts';
 import { readSopsValue, setSopsValue } from '../../src/secrets/sops/edit.ts';
-import { changeRecipients, decryptSops, encryptSops, openSops, rotateSops } from '../../src/secrets/sops/file.ts';
+import { decryptSops, encryptSops, openSops } from '../../src/secrets/sops/file.ts';
 import { systemRandom } from '../../src/base/system.ts';
 import { howToBuild, noteSkip, real } from '../support/real.ts';
+import { changeRecipients, rotateSops } from '../../src/secrets/sops/rekey.ts';
 
 const sops = real('sops');
 const hasAge = spawnSync('age', ['--version']).status === 0;
@@ -129,7 +130,7 @@ describe.skipIf(sops === undefined)('the real sops', () => {
     text = setSopsValue(await openSops(text, 'f', identities), ['b', 'added', 'deep'], 5, context);
     text = setSopsValue(await openSops(text, 'f', identities), ['top_unencrypted'], 'multi\nline\n', context);
     text = await rotateSops(await openSops(text, 'f', identities), context);
-    text = await changeRecipients(await openSops(text, 'f', identities), [recipient, other.recipient]);
+    text = await changeRecipients(await openSops(text, 'f', identities), [recipient, other.recipient], context);
 
     const opened = run(['decrypt', file('changed.yaml', text)]);
     expect(opened.stderr).toBe('');
@@ -161,7 +162,7 @@ describe.skipIf(sops === undefined)('the real sops', () => {
     expect(readSopsValue(opened, ['a'])).toBe('secret');
     expect(run(['decrypt', changed], { SOPS_AGE_KEY_FILE: keys }).stdout).toBe('a: new\n# said\nb: 2\n');
     await expect(open(first)).rejects.toThrow('keys from 2 of its 3 key groups, but keys were found for only 1');
-    await expect(rotateSops(opened, context)).rejects.toMatchObject({ hint: 'Use sops rotate or sops updatekeys.' });
+    await expect(rotateSops(opened, context)).rejects.toMatchObject({ hint: expect.stringContaining('sops rotate') });
   });
 
   test.each([

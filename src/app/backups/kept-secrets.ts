@@ -13,7 +13,10 @@ import { createSystemSources } from '../../secrets/system-sources.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { simulatedState } from '../environment/environment.ts';
 import type { Host } from '../environment/host.ts';
-import { warnIfNoKeyOpens } from '../credentials/lockout.ts';
+import { readFileKeys, reportAccess, warnOfDroppedKeys } from '../credentials/file-access.ts';
+import { reportRemainingAccess } from '../credentials/remaining-access.ts';
+import { isAgeName } from '../../secrets/sops/key-names.ts';
+import type { KeyedFile } from '../../secrets/recipient-check.ts';
 
 export interface KeptFile {
   readonly cluster: Cluster;
@@ -35,9 +38,29 @@ export async function writeKeptSecrets(
   const text = stringify({ apiVersion: 'v1', kind: 'List', items }, { lineWidth: 0, aliasDuplicateObjects: false });
   const found = recipients ?? (await recipientsOfBundle(host, cluster, path));
   const options = { path, now: wallClock.date(), random: host.random };
+  const before = await readFileKeys(host, path);
   await writeEncrypted(text, found === undefined ? options : { ...options, recipients: found });
-  if (simulated === undefined) await warnIfNoKeyOpens(host, named);
-  return simulated === undefined ? named : path;
+  const file = simulated === undefined ? named : path;
+  if (simulated === undefined) await reportAccess(host, file);
+  if (before !== undefined) await reportChangedKeys(host, file, before);
+  else if (found !== recipients) warnOfDroppedKeys(host, file, await readFileKeys(host, cluster.secrets));
+  return file;
+}
+
+/** The file is written anew each time, so its former recipients have no say. */
+async function reportChangedKeys(host: Host, file: string, before: KeyedFile): Promise<void> {
+  const keys = (await readFileKeys(host, file))?.keys ?? [];
+  const added = keys.filter((key) => !before.keys.includes(key));
+  if (added.length > 0)
+    host.say(
+      `warning: ${file} is now also encrypted for ${added.join(', ')}\n  hint: If that is wrong, correct .sops.yaml, and run \`ichor secrets recipients\` on the file before you commit it.`,
+    );
+  warnOfDroppedKeys(host, file, { ...before, file: 'its last version' });
+  await reportRemainingAccess(
+    host,
+    file,
+    before.keys.filter((key) => isAgeName(key) && !keys.includes(key)),
+  );
 }
 
 /** The path of a simulation's saved Secrets. */

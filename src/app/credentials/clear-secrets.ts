@@ -1,4 +1,4 @@
-/** Finds a falsely encrypted bundle, and Secrets of the chain that Git would commit in the clear. It decrypts nothing, and quotes no value. */
+/** Finds a falsely encrypted bundle, unexpected recipients, and Secrets of the chain that Git would commit in the clear. It decrypts nothing. */
 import { basename, dirname, resolve } from 'node:path';
 import { run } from '../../addons/git/repository.ts';
 import { messageOf } from '../../base/errors.ts';
@@ -13,6 +13,9 @@ import type { Host } from '../environment/host.ts';
 import { findRepositoryRoot, realPathOf } from '../project/repository.ts';
 import { falseEncryptionText, readableSecrets } from '../../secrets/readable.ts';
 import { isSopsText } from '../../secrets/sops/file.ts';
+import { recipientFindings } from '../../secrets/recipient-check.ts';
+import { keysOfFile } from '../../secrets/sops/key-names.ts';
+import { encryptableFilesOf } from '../../spec/secret-sources.ts';
 
 type GitHost = Pick<Host, 'cwd' | 'env' | 'signal'>;
 
@@ -30,7 +33,11 @@ const LIST_FILE = [
 ];
 
 export async function clearSecretFindings(host: GitHost, cluster: Cluster): Promise<readonly Finding[]> {
-  const findings: Finding[] = [...bundleFindings(host, cluster)];
+  const encrypted = encryptableFilesOf(cluster).flatMap((file) => {
+    const keys = keysOfFile(textOrEmpty(resolve(host.cwd, file)));
+    return keys === undefined ? [] : { ...keys, file };
+  });
+  const findings = [...bundleFindings(host, cluster), ...(await recipientFindings(host.cwd, encrypted))];
   for (const [index, { file }] of (cluster.bootstrap?.secrets ?? []).entries()) {
     const problem = await clearSecretProblem(host, file);
     if (problem !== undefined) findings.push(findingAt(cluster, problem, ['bootstrap', 'secrets', index]));

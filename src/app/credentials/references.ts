@@ -29,6 +29,11 @@ export function resolverOf(host: SecretHost, cluster: Pick<Cluster, 'file'>): Se
   return createSecretResolver({ ...sources, folder: resolve(host.cwd) }, host.redactor);
 }
 
+/** True if resolving the reference runs no command and uses nothing up, so that a check may do it unasked. */
+export function isPassive({ kind, isEphemeral }: SecretReference): boolean {
+  return kind !== 'exec' && isEphemeral !== true;
+}
+
 export function chartLoginsOf({ chartLogins = [] }: Cluster, resolver: SecretResolver): FindChartLogin {
   return async (host) => {
     const login = chartLogins.find((one) => one.host === host);

@@ -16,6 +16,7 @@ import type { Host } from '../environment/host.ts';
 import type { Environment } from '../environment/environment.ts';
 import { bundleCopyPath, writeBundleCopy } from './bundle-copies.ts';
 import { backupRecipients, bundleFile } from './secrets.ts';
+import { reportRecipients, warnIfDataKeyStays } from './file-access.ts';
 
 /** A `Rotation` without its API connectors and credentials, which are added when the session opens. */
 export type PreparedRotation = Omit<Rotation, 'talos' | 'talosCredentials' | 'kubernetes' | 'caPem'>;
@@ -81,6 +82,8 @@ async function openBundleWriter(
   const opened = { ...bundleFile(host, site.cluster), random: host.random };
   const file = () => ({ ...opened, now: wallClock.date() });
   const isEncrypted = (await protectedText(file(), planned)) !== renderBundle(planned);
+  await reportRecipients(host, site.cluster.secrets);
+  await warnIfDataKeyStays(host, site.cluster.secrets);
   const recipients = isEncrypted ? [] : await backupRecipients(host, site.cluster);
   const encrypt = (bundle: SecretsBundle) =>
     isEncrypted ? protectedText(file(), bundle) : encryptAge(renderBundle(bundle), { recipients, armor: true });

@@ -22,7 +22,7 @@ import type { TalosCredentials } from '../../talos-api/port.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
 import type { Host } from '../environment/host.ts';
 import { secretValuesOf } from '../../secrets/redact.ts';
-import { warnIfNoKeyOpens } from './lockout.ts';
+import { reportAccess } from './file-access.ts';
 
 /** Lifetime of a run's own credentials. It does not apply to credentials written for the user. */
 const RUN_CREDENTIALS_MS = 24 * 3_600_000;
@@ -124,7 +124,7 @@ export async function openOrDraftBundle(
         `Created the secrets of ${cluster.name}: ${cluster.secrets}${kept.isEncrypted ? ', encrypted' : ''}. Keep this file: without it you lose access to the cluster.`,
       );
       report(host, kept);
-      await warnIfNoKeyOpens(host, cluster.secrets);
+      await reportAccess(host, cluster.secrets);
     },
   };
 }

@@ -18,7 +18,7 @@ import type { AddressPool } from './address-pool.ts';
 import type { GitOpsSettings } from './gitops-block.ts';
 import { APP_SECRET_FILE, appSecret, KUBERNETES_FOLDER, manifestFiles } from './manifests.ts';
 import { generateDeployKey } from './ssh-keys.ts';
-import { warnIfNoKeyOpens } from '../credentials/lockout.ts';
+import { reportAccess, reportRecipients } from '../credentials/file-access.ts';
 import { requireSealed } from '../../secrets/readable.ts';
 import { SECRET_VALUES_RULE } from '../../secrets/sops/rules.ts';
 import { FLUX_SECRETS_FILE, PUBLIC_KEY_FILE } from '../../spec/gitops.ts';
@@ -35,6 +35,8 @@ export interface RepositoryRequest extends GitOpsSettings {
 export interface FirstRepository {
   /** Contents by paths from the working directory. */
   readonly files: ReadonlyMap<string, string>;
+  /** The cluster's bundle, to which new rules apply as well. */
+  readonly bundle: string;
   /** The folder among them that Flux applies. */
   readonly synced: string;
   /** The public half, which the Git server needs. */
@@ -94,6 +96,7 @@ export async function draftRepository(host: Host, request: RepositoryRequest): P
   const below = relative(dirname(rules ?? ''), resolve(host.cwd, folder, KUBERNETES_FOLDER)).replaceAll(sep, '/');
   return {
     files: new Map(Object.entries(files).map(([path, text]) => [join(folder, path), text])),
+    bundle: cluster.secrets,
     synced: join(folder, KUBERNETES_FOLDER, sep),
     ...(key && { deployKey: key.publicKey }),
     ...(rules && { missingRule: { file: relative(host.cwd, rules), rule: appRule(below, shared.recipients) } }),
@@ -101,7 +104,7 @@ export async function draftRepository(host: Host, request: RepositoryRequest): P
   };
 }
 
-export async function writeRepository(host: Host, { files }: FirstRepository): Promise<void> {
+export async function writeRepository(host: Host, { files, bundle }: FirstRepository): Promise<void> {
   const { cwd } = host;
   for (const [path, text] of files) {
     await makeFolder(dirname(resolve(cwd, path)), { hint: 'Check the permissions of the folder.' });
@@ -109,8 +112,9 @@ export async function writeRepository(host: Host, { files }: FirstRepository): P
       throw new IchorError('refused', `${path} already exists, so the repository is incomplete`, {
         hint: 'Remove the files that were written, and run the command again.',
       });
-    if (path.endsWith(FLUX_SECRETS_FILE)) await warnIfNoKeyOpens(host, path);
+    if (path.endsWith(FLUX_SECRETS_FILE)) await reportAccess(host, path);
   }
+  await reportRecipients(host, bundle);
 }
 
 /** Whoever opens the cluster's secrets, or will open them, also opens the new files. */

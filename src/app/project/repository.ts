@@ -57,7 +57,7 @@ function commonFolder([first = '', ...others]: readonly string[]): string {
 }
 
 /** The user has not named these folders, so one that cannot be read is no error. */
-function readableYamlFiles(folder: string, depth: number): readonly string[] {
+export function readableYamlFiles(folder: string, depth: number): readonly string[] {
   return orElse(() => readdirSync(folder, { withFileTypes: true }), [])
     .filter(({ name }) => !name.startsWith('.') && name !== 'node_modules')
     .flatMap((entry) => {

@@ -14,7 +14,7 @@ import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
 import type { IchorContext } from '../context.ts';
 import { say } from '../output.ts';
 import { requireSealed } from '../../secrets/readable.ts';
-import { warnIfNoKeyOpens } from '../../app/credentials/lockout.ts';
+import { reportAccess } from '../../app/credentials/file-access.ts';
 
 /** The file for secrets that are not part of the bundle format. */
 export const VARIABLES_FILE = 'variables.sops.yaml';
@@ -57,7 +57,7 @@ export async function writeSecretFiles(
     ...(age !== undefined && { protection: { kind: 'recipients', recipients: age } }),
   });
   say(context, `Wrote the secrets bundle to ${file}, encrypted.`);
-  await warnIfNoKeyOpens(context, file);
+  await reportAccess(context, file);
   if (others !== undefined) await writeEncryptedFile(context, beside, { text: others, count: variables.length });
 }
 
@@ -85,7 +85,7 @@ async function writeEncryptedFile(
 ): Promise<void> {
   if (!(await createPrivateFile(resolve(context.cwd, file), text))) throw alreadyExistsError(file);
   say(context, `Wrote ${counted(count, 'secret')} to ${file}, encrypted.`);
-  await warnIfNoKeyOpens(context, file);
+  await reportAccess(context, file);
 }
 
 async function encryptVariables(

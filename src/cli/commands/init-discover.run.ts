@@ -30,7 +30,7 @@ import type { InitFlags } from './init.ts';
 import { gatewayDoubt, numberedFrom, numberingProblem } from '../../app/onboarding/addresses.ts';
 import { plainIsoUrl } from '../../app/onboarding/plain-images.ts';
 import { fullVersion } from '../../spec/template.ts';
-import { warnIfNoKeyOpens } from '../../app/credentials/lockout.ts';
+import { reportAccess } from '../../app/credentials/file-access.ts';
 
 export async function initFromMachines(context: IchorContext, flags: InitFlags, file: string): Promise<void> {
   const secrets = join(dirname(file), NEW_SECRETS_FILE);
@@ -213,5 +213,5 @@ async function writeSecrets(
     content: { kind: 'new', talos },
     ...optional('protection', protection),
   });
-  await warnIfNoKeyOpens(context, path);
+  await reportAccess(context, path);
 }

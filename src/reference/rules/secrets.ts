@@ -73,6 +73,12 @@ export const SECRET_RULES = {
     'A file in Git has a Talos or Kubernetes join token.',
     'Encrypt the file. If it was pushed, change the token.',
   ],
+  'recipients-differ': [
+    'warning or notice',
+    'The keys that open a file are not those of its rule in `.sops.yaml`. It is a notice if the file only lacks age keys.',
+    'Run `ichor secrets recipients`, or correct the rule.',
+    'advice',
+  ],
   'secret-in-history': [
     'warning',
     'A commit has a secret in the clear that is still in use.',

@@ -2,13 +2,14 @@
  * Finds the recipients and encryption rule for a new file. Like `sops` (config/config.go), it uses the first rule whose path_regex matches in
  * the nearest `.sops.yaml`. The search starts at the file, so the result does not depend on the working directory.
  */
-import { isRecord } from '../../base/record.ts';
+import { isRecord, listField } from '../../base/record.ts';
 import { dirname, join, relative, resolve } from 'node:path';
 import { IchorError, messageOf } from '../../base/errors.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { positionOf, readYaml } from '../yaml-source.ts';
 import type { SopsEncryption } from './file.ts';
 import { goRegExp, ruleOf } from './rules.ts';
+import { isAgeName, keyNames, type FileKeys } from './key-names.ts';
 
 export interface CreationRule extends SopsEncryption {
   /** The `.sops.yaml` that has the rule. */
@@ -17,25 +18,61 @@ export interface CreationRule extends SopsEncryption {
 
 const MAX_DEPTH = 100;
 
-/** Returns undefined if no `.sops.yaml` exists above the file. Like `sops`, throws if `.sops.yaml` has no matching rule. */
-export async function findCreationRule(
+type ReadFile = (path: string) => Promise<string | undefined>;
+
+interface RulesFile {
+  readonly config: string;
+  readonly text: string;
+}
+
+/** Returns undefined if no `.sops.yaml` with rules exists above the file. Like `sops`, throws if none of the rules matches. */
+export async function findCreationRule(path: string, readFile: ReadFile): Promise<CreationRule | undefined> {
+  const file = await findRulesFile(path, readFile);
+  const found = file && matchingRule(file, resolve(path));
+  if (file === undefined || found === undefined) return undefined;
+  const { rule, name, where } = found;
+  const recipients = recipientsOf(rule);
+  if (recipients.length === 0) {
+    throw new IchorError('invalid-input', `${name} has no age recipient`, {
+      where,
+      hint: 'Add `age: age1…`; other kinds of keys are not supported here.',
+    });
+  }
+  return {
+    recipients,
+    rule: ruleOf(rule, name),
+    macOnlyEncrypted: rule['mac_only_encrypted'] === true,
+    from: file.config,
+  };
+}
+
+/** All keys of the same rule, also those for which Ichor cannot encrypt. */
+export async function findRuleKeys(
   path: string,
-  readFile: (path: string) => Promise<string | undefined>,
-): Promise<CreationRule | undefined> {
-  const target = resolve(path);
-  let folder = dirname(target);
+  readFile: ReadFile,
+): Promise<(FileKeys & Pick<CreationRule, 'from'>) | undefined> {
+  const file = await findRulesFile(path, readFile);
+  const rule = file && matchingRule(file, resolve(path))?.rule;
+  return (
+    file && rule && { keys: keyNames(rule), needsSops: listField(rule, 'key_groups').length > 1, from: file.config }
+  );
+}
+
+/** The nearest `.sops.yaml` above a file. */
+export async function findRulesFile(path: string, readFile: ReadFile): Promise<RulesFile | undefined> {
+  let folder = dirname(resolve(path));
   for (let depth = 0; depth < MAX_DEPTH; depth += 1) {
     const config = join(folder, '.sops.yaml');
     const text = await readFile(config);
-    if (text !== undefined) return creationRuleFor(text, config, target);
+    if (text !== undefined) return { config, text };
     if (dirname(folder) === folder) return undefined;
     folder = dirname(folder);
   }
   return undefined;
 }
 
-/** Finds the creation rule for `path` in the text of a `.sops.yaml`. Undefined if that text has no `creation_rules`. */
-function creationRuleFor(text: string, config: string, path: string): CreationRule | undefined {
+/** Undefined if the text has no `creation_rules`. */
+function matchingRule({ config, text }: RulesFile, path: string) {
   const source = readYaml(text, config);
   const value: unknown = source.document.toJS();
   const rules: unknown = isRecord(value) ? value['creation_rules'] : undefined;
@@ -45,20 +82,7 @@ function creationRuleFor(text: string, config: string, path: string): CreationRu
     if (!isRecord(rule)) continue;
     const pattern = rule['path_regex'];
     if (typeof pattern === 'string' && pattern !== '' && !goRegExp(pattern).test(local)) continue;
-    const where = positionOf(source, ['creation_rules', index]);
-    const recipients = recipientsOf(rule);
-    if (recipients.length === 0) {
-      throw new IchorError('invalid-input', `${config}: the rule for ${local} has no age recipient`, {
-        where,
-        hint: 'Add `age: age1…`; other kinds of keys are not supported here.',
-      });
-    }
-    return {
-      recipients,
-      rule: ruleOf(rule, `${config}: the rule for ${local}`),
-      macOnlyEncrypted: rule['mac_only_encrypted'] === true,
-      from: config,
-    };
+    return { rule, name: `${config}: the rule for ${local}`, where: positionOf(source, ['creation_rules', index]) };
   }
   throw new IchorError('invalid-input', `${config} has no creation rule that matches ${local}`, {
     hint: 'Add a rule whose path_regex matches the file; sops refuses to encrypt the file as well.',
@@ -108,11 +132,5 @@ function recipientsOf(rule: Readonly<Record<string, unknown>>): readonly string[
       hint: 'List all recipients under `age`.',
     });
   }
-  const [group]: unknown[] = Array.isArray(groups) ? groups : [];
-  const given: unknown = isRecord(group) ? group['age'] : rule['age'];
-  const texts: readonly unknown[] = Array.isArray(given) ? given : [given];
-  return texts
-    .flatMap((text) => (typeof text === 'string' ? text.split(',') : []))
-    .map((text) => text.trim())
-    .filter((text) => text !== '');
+  return keyNames(rule).filter(isAgeName);
 }

@@ -1,5 +1,6 @@
 /**
  * Reads or sets one value of an encrypted file, as `sops decrypt --extract` and `sops set` do it, without touching the rest of the file.
+ * These edits keep the data key, so their callers begin with `withNewDataKey`.
  */
 import { IchorError } from '../../base/errors.ts';
 import { readSopsDocument, type Collection, type Leaf } from './document.ts';

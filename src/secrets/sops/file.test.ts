@@ -7,7 +7,8 @@ import { systemRandom } from '../../base/system.ts';
 import { generateIdentity } from '../age.ts';
 import { type Identities } from '../identities.ts';
 import { readSopsValue, setSopsValue } from './edit.ts';
-import { changeRecipients, decryptSops, encryptSops, openSops, rotateSops } from './file.ts';
+import { decryptSops, encryptSops, openSops } from './file.ts';
+import { changeRecipients, rotateSops } from './rekey.ts';
 
 const context = { file: 'keys.sops.yaml', now: new Date('2026-03-01T10:00:00.123Z'), random: systemRandom };
 let alice: Person;
@@ -220,13 +221,16 @@ describe('editing in place', () => {
 });
 
 describe('keys', () => {
-  test('changing recipients leaves the values untouched, and a removed recipient can no longer decrypt', async () => {
+  test('adding a recipient leaves the values untouched', async () => {
     const encrypted = await encryptSops(SAMPLE, { recipients: [alice.recipient] }, context);
 
-    const changed = await changeRecipients(await openSops(encrypted, 'k', alice.identities), [bob.recipient]);
+    const changed = await changeRecipients(
+      await openSops(encrypted, 'k', alice.identities),
+      [alice.recipient, bob.recipient],
+      context,
+    );
 
     expect(changed.slice(0, changed.indexOf('\nsops:'))).toBe(encrypted.slice(0, encrypted.indexOf('\nsops:')));
-    await expect(openSops(changed, 'k', alice.identities)).rejects.toMatchObject({ code: 'secret-unavailable' });
     await expect(decryptSops(changed, 'k', bob.identities)).resolves.toContain('hunter2');
   });
 

@@ -1,5 +1,5 @@
 /**
- * Encrypts, decrypts, edits and re-keys SOPS files with age recipients. Edits keep comments, order and formatting. Tested against the real
+ * Encrypts, decrypts and edits SOPS files with age recipients. Edits keep comments, order and formatting. Tested against the real
  * `sops` in test/real.
  */
 import { createHash, timingSafeEqual } from 'node:crypto';
@@ -7,7 +7,7 @@ import { IchorError } from '../../base/errors.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import type { Random } from '../../base/system.ts';
 import type { Identities } from '../identities.ts';
-import { decryptText, encryptText, isEncryptedText, additionalDataFor } from './cipher.ts';
+import { decryptText, encryptText, isEncryptedText, additionalDataFor, type Decrypted } from './cipher.ts';
 import { unwrapKey, wrapKey } from './data-key.ts';
 import { readSopsDocument, type Comment, type Leaf, type SopsDocument } from './document.ts';
 import { readMetadata, renderMetadata, SOPS_VERSION, type SopsMetadata } from './metadata.ts';
@@ -133,7 +133,7 @@ async function openDocuments(
   const { metadata, dataKey } = key;
   const mac = decryptText(metadata.mac, dataKey, goTime(metadata.lastModified));
   const values = opened.flatMap((one) => one.values);
-  if (mac === undefined || !isSameText(mac.text, computeMac(values.filter(isValue), metadata.macOnlyEncrypted))) {
+  if (mac === undefined || !isSameText(mac.text, macOf({ values, metadata }))) {
     throw new IchorError('invalid-input', `${file} was changed after it was encrypted: its MAC does not match`, {
       hint: 'Restore the last good version from Git. Ichor does not use values from a modified file.',
     });
@@ -155,7 +155,7 @@ export function plainText(opened: OpenedSops): string {
   }
   for (const comment of document.comments) {
     const plain = openComment(comment, document, dataKey);
-    if (plain !== undefined) splices.push({ start: comment.start, end: comment.end, text: `#${plain}` });
+    if (plain !== undefined) splices.push({ start: comment.start, end: comment.end, text: `#${plain.text}` });
   }
   if (document.metadata !== undefined)
     splices.push({ start: document.metadata.start, end: document.metadata.end, text: '' });
@@ -170,69 +170,6 @@ export async function decryptSops(text: string, file: string, identities: Identi
   const isText = !/\.(ya?ml|json)$/.test(file) && only?.leaf.path.join('.') === 'data' && others.length === 0;
   if (isText && only.value.type === 'str') return only.value.text;
   return opened.map((one) => plainText(one)).join('---\n');
-}
-
-/** Re-encrypts the file with a new data key. The recipients stay unless others are given. */
-export async function rotateSops(
-  opened: OpenedSops,
-  context: SopsContext,
-  recipients?: readonly string[],
-): Promise<string> {
-  const { metadata } = opened;
-  refuseKeyGroups(opened);
-  if (metadata.otherKeys.length > 0) {
-    throw new IchorError(
-      'invalid-input',
-      `${opened.file} is also encrypted for ${metadata.otherKeys.join(', ')} keys, and Ichor can re-encrypt only for age keys`,
-      {
-        hint: 'Use sops rotate, or remove those keys first.',
-      },
-    );
-  }
-  return encryptSops(
-    plainText(opened),
-    {
-      recipients: recipients ?? metadata.age.map((entry) => entry.recipient),
-      rule: metadata.rule,
-      macOnlyEncrypted: metadata.macOnlyEncrypted,
-    },
-    context,
-  );
-}
-
-/**
- * Wraps the same data key for other recipients (`sops updatekeys`). A removed recipient may still know the data key, so also rotate if that
- * matters.
- */
-export async function changeRecipients(opened: OpenedSops, recipients: readonly string[]): Promise<string> {
-  const { document, metadata } = opened;
-  refuseKeyGroups(opened);
-  if (metadata.otherKeys.length > 0 || document.metadata === undefined) {
-    throw new IchorError(
-      'invalid-input',
-      `${opened.file} is also encrypted for ${metadata.otherKeys.join(', ')} keys, so Ichor cannot change its recipients`,
-      {
-        hint: 'Use sops updatekeys.',
-      },
-    );
-  }
-  const kept = metadata.age.filter((entry) => recipients.includes(entry.recipient));
-  const added = recipients.filter((recipient) => !kept.some((entry) => entry.recipient === recipient));
-  const age = [...kept, ...(await wrapKey(opened.dataKey, added, kept.length > 0))];
-  return applySplices(opened.text, [
-    { start: document.metadata.start, end: document.metadata.end, text: renderMetadata({ ...metadata, age }) },
-  ]);
-}
-
-function refuseKeyGroups({ file, metadata }: OpenedSops): void {
-  if (metadata.keyGroups === undefined) return;
-  throw new IchorError(
-    'invalid-input',
-    `${file} splits its key among key groups, which Ichor can read but not change`,
-    {
-      hint: 'Use sops rotate or sops updatekeys.',
-    },
-  );
 }
 
 /** Applies the splices, and updates only the timestamp and MAC in the sops block. `leaves` are the values after the edit. */
@@ -350,12 +287,16 @@ function isValue(opened: OpenedLeaf): opened is OpenedLeaf & MacLeaf {
 }
 
 /** Tries the expected path first, then all others, because yaml.v3 attaches some comments to unexpected collections. */
-function openComment(comment: Comment, document: SopsDocument, dataKey: Uint8Array): string | undefined {
+export function openComment(
+  comment: Comment,
+  document: SopsDocument,
+  dataKey: Uint8Array,
+): (Decrypted & { readonly place: string }) | undefined {
   if (!isEncryptedText(comment.text)) return undefined;
   const places = new Set([comment.path, ...document.collections.map(({ path }) => path)].map(additionalDataFor));
   for (const place of places) {
     const plain = decryptText(comment.text, dataKey, place);
-    if (plain !== undefined) return plain.text;
+    if (plain !== undefined) return { ...plain, place };
   }
   return undefined;
 }
@@ -375,7 +316,11 @@ function computeMac(leaves: readonly MacLeaf[], isOnlyEncrypted: boolean): strin
   return hash.digest('hex').toUpperCase();
 }
 
-function encryptMac(
+export function macOf({ values, metadata }: Pick<OpenedSops, 'values' | 'metadata'>): string {
+  return computeMac(values.filter(isValue), metadata.macOnlyEncrypted);
+}
+
+export function encryptMac(
   mac: string,
   dataKey: Uint8Array,
   context: SopsContext,

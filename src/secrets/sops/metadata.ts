@@ -79,6 +79,19 @@ export function renderMetadata(metadata: SopsMetadata): string {
   return `${lines.join('\n')}\n`;
 }
 
+/** The member `sops` of a JSON file. */
+export function renderJsonMetadata({ age, rule, lastModified, mac, macOnlyEncrypted, version }: SopsMetadata): string {
+  const block = {
+    age,
+    lastmodified: lastModified,
+    mac,
+    ...(macOnlyEncrypted && { mac_only_encrypted: true }),
+    [rule.key]: rule.value,
+    version,
+  };
+  return `"sops": ${JSON.stringify(block, undefined, '\t').replaceAll('\n', '\n\t')}`;
+}
+
 function ageEntries(value: unknown): readonly AgeEntry[] {
   return recordsIn(value).flatMap(({ recipient, enc }) =>
     typeof recipient === 'string' && typeof enc === 'string' ? [{ recipient, enc }] : [],

@@ -27,7 +27,7 @@ import { readNodeConfig } from './from-node.ts';
 import type { GenerateSecretsFlags, ImportSecretsFlags, WriteFlags } from './route.ts';
 import { readAs } from '../../../app/project/other-files.ts';
 import { BUNDLE_KIND } from '../../../spec/other-file.ts';
-import { warnIfNoKeyOpens } from '../../../app/credentials/lockout.ts';
+import { reportAccess } from '../../../app/credentials/file-access.ts';
 
 export async function runGenerateSecrets(this: IchorContext, flags: GenerateSecretsFlags): Promise<void> {
   await write(this, flags, { kind: 'new', talos: flags.talosVersion });
@@ -64,7 +64,7 @@ async function write(context: IchorContext, flags: WriteFlags, content: CreateBu
     ...(protection === undefined ? {} : { protection }),
   });
   for (const warning of created.warnings) say(context, `warning: ${warning}`);
-  await warnIfNoKeyOpens(context, to);
+  await reportAccess(context, to);
   if (flags.output === 'json') return printJson(context, { file: to, isEncrypted: created.isEncrypted });
   const next = to === named ? '' : ` Add it to the cluster file: secrets: ${to}`;
   say(context, `Wrote ${to}${created.isEncrypted ? ', encrypted' : ' in the clear'}.${next}`);

@@ -1,6 +1,4 @@
-import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { defaultFile } from '../../../app/project/default-file.ts';
 import { IchorError } from '../../../base/errors.ts';
 import { wallClock } from '../../../base/system.ts';
 import {
@@ -18,10 +16,12 @@ import { namedFileOf, say } from '../../output.ts';
 import { safeText } from '../../terminal/safe-text.ts';
 import type { CipherFlags } from './route.ts';
 import { shellWord } from '../../../base/shell-word.ts';
-import { warnIfNoKeyOpens } from '../../../app/credentials/lockout.ts';
+import { reportAccess, reportRecipients, warnIfDataKeyStays } from '../../../app/credentials/file-access.ts';
 import { leakFindings } from '../../../app/credentials/committed-secrets.ts';
 import { listSecrets } from '../../../secrets/readable.ts';
 import { MAX_SECRET_BYTES, refuseLarger } from '../../../base/credential.ts';
+import { defaultEncryption } from '../../../app/credentials/default-encryption.ts';
+import { reportRemainingAccess } from '../../../app/credentials/remaining-access.ts';
 
 export async function runEncrypt(this: IchorContext, flags: CipherFlags, file: string): Promise<void> {
   const options = { ...newFileOptions(this, file, flags), identities: identitiesOf(this) };
@@ -37,7 +37,8 @@ export async function runEncrypt(this: IchorContext, flags: CipherFlags, file: s
     );
   for (const { severity, message, hint } of plain === undefined ? [] : leakFindings(this, file, plain))
     say(this, `${severity}: ${message}\n  hint: ${hint}`);
-  await warnIfNoKeyOpens(this, file, recipients);
+  await reportAccess(this, file, recipients);
+  await warnIfDataKeyStays(this, file);
 }
 
 export async function runDecrypt(this: IchorContext, flags: { readonly to?: string }, file: string): Promise<void> {
@@ -54,7 +55,7 @@ export async function runDecrypt(this: IchorContext, flags: { readonly to?: stri
 }
 
 export async function runRotate(this: IchorContext, flags: CipherFlags, file: string): Promise<void> {
-  const { recipients, unlisted, omitted } = await rotateFile({
+  const { recipients, removed } = await rotateFile({
     ...optionsOf(this, file, flags),
     identities: identitiesOf(this),
   });
@@ -62,28 +63,21 @@ export async function runRotate(this: IchorContext, flags: CipherFlags, file: st
     this,
     `${file}: encrypted again for ${recipients.join(', ')}. Its secrets are the same; after a leak, \`ichor rotate all\` replaces those of the cluster.`,
   );
-  await warnIfNoKeyOpens(this, file, recipients);
-  if (omitted.length > 0)
-    say(
-      this,
-      `notice: .sops.yaml also lists ${omitted.join(', ')}, which cannot decrypt it\n  hint: \`ichor secrets recipients ${shellWord(file)}\` encrypts it for the keys in .sops.yaml.`,
-    );
-  if (unlisted.length > 0)
-    say(
-      this,
-      `warning: ${unlisted.join(', ')} can still decrypt it, and is not in .sops.yaml\n  hint: Run this again with --age, listing only the keys that should keep access.`,
-    );
+  await reportAccess(this, file, recipients);
+  await reportRemainingAccess(this, file, removed);
 }
 
 export async function runRecipients(this: IchorContext, flags: CipherFlags, file: string): Promise<void> {
-  const isChanged = await updateRecipients({ ...optionsOf(this, file, flags), identities: identitiesOf(this) });
-  say(
-    this,
-    isChanged
-      ? `${file}: recipients changed. Former recipients may still have a copy of its content.`
-      : `${file} already has these recipients.`,
-  );
-  if (isChanged) await warnIfNoKeyOpens(this, file);
+  const change = await updateRecipients({ ...optionsOf(this, file, flags), identities: identitiesOf(this) });
+  if (change === undefined) {
+    say(this, `${file} already has these recipients.`);
+    await reportRecipients(this, file);
+    return;
+  }
+  const hasNewKey = change.removed.length > 0 && !(await warnIfDataKeyStays(this, file));
+  say(this, `${file}: recipients changed${hasNewKey ? ', with a new data key' : ''}.`);
+  await reportAccess(this, file);
+  await reportRemainingAccess(this, file, change.removed);
 }
 
 export async function runSet(this: IchorContext, _flags: object, file: string, key: string): Promise<void> {
@@ -98,25 +92,19 @@ export async function runSet(this: IchorContext, _flags: object, file: string, k
   const recipients = await createFileWithValue(options, key.split('.'), value);
   if (recipients !== undefined) {
     say(this, `${file}: created with ${key}, encrypted for ${recipients.join(', ')}.`);
-    await warnIfNoKeyOpens(this, file, recipients);
+    await reportAccess(this, file, recipients);
   } else {
     await setFileValue(options, key.split('.'), value);
     say(this, `${file}: ${key} set.`);
+    await reportRecipients(this, file);
+    await warnIfDataKeyStays(this, file);
   }
   const { warnOfStoredValue } = await import('../../../app/credentials/stored-value.ts');
   await warnOfStoredValue(this, file, key, value);
 }
 
-/** Without `--age` and `.sops.yaml`, a file is encrypted for those who can open the bundle of the cluster in this folder. */
 function newFileOptions(context: IchorContext, file: string, flags: CipherFlags) {
-  const fallbackRecipients = async (): Promise<readonly string[]> => {
-    if (!existsSync(resolve(context.cwd, defaultFile(context.cwd)))) return [];
-    const { loadFile } = await import('../../../app/project/cluster-file.ts');
-    const { bundleRecipients } = await import('../../../app/credentials/secrets.ts');
-    const { cluster } = await loadFile(context);
-    return cluster === undefined ? [] : bundleRecipients(context, cluster);
-  };
-  return { ...optionsOf(context, file, flags), fallbackRecipients };
+  return { ...optionsOf(context, file, flags), fallback: () => defaultEncryption(context, file, flags.age) };
 }
 
 function optionsOf(context: IchorContext, file: string, flags: CipherFlags) {
