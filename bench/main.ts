@@ -16,6 +16,7 @@ import { benchBinary } from './binary.ts';
 import { benchTalosDaily } from './talos-daily.ts';
 import { benchTalosUpgrade } from './talos-upgrade.ts';
 import { benchContractTests, benchQuickTests, benchRehearsal } from './tests.ts';
+import { benchHistory } from './history.ts';
 
 const BENCHES: Readonly<Record<string, () => Promise<readonly BenchResult[]>>> = {
   small: benchSmall,
@@ -24,6 +25,7 @@ const BENCHES: Readonly<Record<string, () => Promise<readonly BenchResult[]>>> =
   'bring-up': benchBringUp,
   running: benchRunning,
   repository: benchRepository,
+  history: benchHistory,
   netboot: benchNetboot,
   backup: benchBackup,
   watch: benchWatch,

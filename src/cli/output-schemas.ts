@@ -259,7 +259,18 @@ export const OUTPUTS = {
   }),
   'secrets generate': z.looseObject({ file: text, isEncrypted: flag }),
   'secrets import': z.looseObject({ file: text, isEncrypted: flag }),
-  'secrets check': z.looseObject({ ok: flag, findings }),
+  'secrets check': z.looseObject({
+    ok: flag,
+    findings,
+    searched: z
+      .looseObject({
+        files: z.looseObject({ read: z.number(), skipped: z.number() }).optional(),
+        encrypted: z.number(),
+        history: z.looseObject({ versions: z.number(), secrets: z.number(), sources: texts }).optional(),
+        unread: texts,
+      })
+      .optional(),
+  }),
   'image list': z.looseObject({
     nodes: z.array(z.looseObject({ ...image, extensions: texts, kernelArgs: texts, installer: text })),
   }),

@@ -42,7 +42,7 @@ const OUTPUT_SUMMARIES: Readonly<Record<string, string>> = {
   'config migrate': 'The migrated text and each change.',
   'secrets generate': 'The file that was written.',
   'secrets import': 'The file that was written.',
-  'secrets check': 'The findings.',
+  'secrets check': 'The findings, and what was searched.',
   'image list': 'The image of each node.',
   'image explain': 'The components of each image, and the settings that require them.',
   'image urls': 'The URLs of each image.',

@@ -1,13 +1,10 @@
-import { execFileSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { systemRandom } from '../base/system.ts';
 import { generateIdentity } from './age.ts';
 import { parseBundle } from './bundle.ts';
 import { createKubeconfig, renderKubeconfig } from './kubeconfig.ts';
-import { checkPlaintextSecrets, readTrackedFiles } from './plaintext.ts';
+import { checkPlaintextSecrets } from './plaintext.ts';
 import { createRedactor, secretValuesOf } from './redact.ts';
 import { encryptSops } from './sops/file.ts';
 import { createTalosContext, renderTalosconfig } from './talosconfig.ts';
@@ -73,30 +70,5 @@ describe('the pre-commit check', () => {
     const text = `${Buffer.from(bundle.certs.os.crt, 'base64').toString()}\nca: ${bundle.certs.os.crt}\nA key begins with -----BEGIN PRIVATE KEY----- and so on.\ntoken: \${TOKEN}\nclusterID: ${bundle.cluster.id}\n`;
 
     expect(checkPlaintextSecrets([{ path: 'README.md', text }])).toEqual([]);
-  });
-
-  // @proves S3-9
-  test("reads Git's index, not the working tree", async () => {
-    const folder = mkdtempSync(join(tmpdir(), 'ichor-git-'));
-    const run = (...args: readonly string[]): string =>
-      execFileSync('git', args, {
-        cwd: folder,
-        encoding: 'utf8',
-        env: { ...process.env, GIT_DIR: undefined, GIT_INDEX_FILE: undefined, GIT_WORK_TREE: undefined },
-      });
-    const git = async (args: readonly string[]): Promise<string> => run(...args);
-    run('init', '-q');
-    writeFileSync(join(folder, 'secrets.yaml'), bundleText);
-    writeFileSync(join(folder, 'ignored.yaml'), bundleText);
-    run('add', 'secrets.yaml');
-    writeFileSync(join(folder, 'secrets.yaml'), 'already removed on the disk');
-
-    const staged = await readTrackedFiles(git, 'staged');
-    const all = await readTrackedFiles(git, 'all');
-
-    expect(staged).toEqual([{ path: 'secrets.yaml', text: bundleText }]);
-    expect(all).toEqual(staged);
-    expect(checkPlaintextSecrets(staged).length).toBeGreaterThan(0);
-    rmSync(folder, { recursive: true });
   });
 });

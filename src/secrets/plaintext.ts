@@ -9,6 +9,8 @@ import { handEditHint, isSopsText } from './sops/file.ts';
 import { ruleMatcher, ruleOf } from './sops/rules.ts';
 import { writtenObjects } from './written-values.ts';
 import { readableSecrets } from './readable.ts';
+import { readableComments } from './readable-comments.ts';
+import { byRule } from '../reference/rules/rules.ts';
 
 export interface TrackedFile {
   readonly path: string;
@@ -16,28 +18,20 @@ export interface TrackedFile {
 }
 
 export function checkPlaintextSecrets(files: Iterable<TrackedFile>): readonly Finding[] {
-  return [...files].flatMap(checkFile);
+  return [...files].flatMap((file) => [...checkFile(file), ...commentFindings(file)]);
 }
 
-/**
- * Reads the files of the next commit from Git's index, not the working tree. `scope: 'staged'` limits this to changed files.
- * `git` runs git with these arguments and returns its output.
- */
-export async function readTrackedFiles(
-  git: (args: readonly string[]) => Promise<string>,
-  scope: 'staged' | 'all',
-): Promise<readonly TrackedFile[]> {
-  const list =
-    scope === 'all' ? ['ls-files', '--cached', '-z'] : ['diff', '--cached', '--name-only', '--diff-filter=ACMRT', '-z'];
-  const paths = (await git(list)).split('\0').filter((path) => path !== '');
-  const files: TrackedFile[] = [];
-  for (const path of paths) {
-    // Skip entries that `git show` cannot read, such as submodules. They are not files.
-    // `git diff` names paths from the top of the repository, and `git ls-files` from the working directory.
-    const text = await git(['show', `:0:${scope === 'all' ? './' : ''}${path}`]).catch(() => undefined);
-    if (text !== undefined && !text.slice(0, 8000).includes('\0')) files.push({ path, text });
-  }
-  return files;
+/** A comment does not stop a command that writes the file, since only its author can say what it is. */
+export function commentFindings({ path, text }: TrackedFile): readonly Finding[] {
+  if (!/\.ya?ml$/.test(path) || !isSopsText(text)) return [];
+  return readableComments(text)
+    .filter(({ hasCredential }) => hasCredential)
+    .map(({ offset, line }) => ({
+      ...byRule('plaintext-secret'),
+      message: `${path} holds a password or token in the clear, in the comment on line ${line}`,
+      hint: 'Delete the comment; the file still opens afterwards. If it was ever pushed, replace the secret.',
+      where: positionAt(path, text, offset),
+    }));
 }
 
 function checkFile({ path, text }: TrackedFile): Finding[] {

@@ -79,3 +79,31 @@ test('the advice for the copy that kubectl leaves is to delete it', () => {
     expect.objectContaining({ hint: expect.stringContaining('Delete the annotation') }),
   );
 });
+
+test.each([
+  ['host: ldap.${DOMAIN}\nbindPW: Canary12345678', 1],
+  ['host: ldap.${SECRET_DOMAIN}\nunknown: hunter2', 1],
+  ['clientSecret: ${OIDC}\nbindPW: hunter2', 1],
+  ['password: ${PW}\nsalt: f3a9c1d7e5b2a4c6', 1],
+  ['api_url: https://hooks.example/T0/B0\ntitle: "{{ .Status }}"', 1],
+  ['url: https://chat.example/a\ntitle: "{{ .Status }}"', 1],
+  ['{"host":"${HOST}","bindPW":"hunter2"}', 1],
+  ['host: ldap.example\nport: 636\nbindPW: ${LDAP}', 0],
+  ['receivers:\n  - name: chat\n    api_url: ${CHAT}\n    title: "{{ .Status }}"', 0],
+  ['# Logins\n[main]\na = ${A}\nb = ${B}\n', 0],
+  ['postgresql://${OWNER:=app}@db/app', 0],
+  ['postgresql://${OWNER:=app}:${PW}@db/app', 0],
+  ['postgresql://app@db/app', 0],
+  ['jdbc:mysql://db:3306/app?useSSL=true', 0],
+  ['redis://cache.default.svc:6379/0', 0],
+  ['https://s3.example', 0],
+  ['postgresql://${OWNER:=app}:hunter2@db/app', 1],
+  ['postgresql://app:hunter2@db/app', 1],
+  ['postgresql://app@db/app?password=a', 1],
+  ['https://f3a9c1d7e5b2a4c6@errors.example/1', 1],
+  ['https://chat.example/api/Xk39fj2kd', 1],
+  ['discord://abc@123', 1],
+])('the value %j of a Secret counts as %i secrets', (value, count) => {
+  expect(keysIn(secret(`stringData: { a: ${JSON.stringify(value)} }`))).toHaveLength(count);
+  expect(keysIn(secret(`data: { a: ${btoa(value)} }`))).toHaveLength(count);
+});

@@ -18,6 +18,13 @@ import { isEncryptedText } from './sops/cipher.ts';
 import { isSopsText } from './sops/file.ts';
 import { DEFAULT_RULE } from './sops/rules.ts';
 import { decodedText, isYamlMaps, writtenObjects, type WrittenObject, type WrittenValue } from './written-values.ts';
+import {
+  assignedCredentials,
+  isPlaceholder,
+  isPlainAddress,
+  isTemplateOfSecret,
+  VARIABLE,
+} from './credential-lines.ts';
 
 /** It never has the value. */
 export interface ReadableSecret extends ShapedSecret {
@@ -159,25 +166,16 @@ function isSecretIn({ kind, values }: WrittenObject, value: WrittenValue, judges
   return isSecretWord(key) || isSecretVariable(variable) || findSecretsByPattern(text).length > 0;
 }
 
-/** A value that another program or a person will replace. */
-const PLACEHOLDERS = [
-  /^(?:\$[A-Z_][A-Z\d_]*|<[\w :/#|.-]+>|(?:ref\+\w+|op):\/\/.+|vault:\S+#\S+|(?:YOUR|REPLACE|INSERT)_[A-Z_]+)$/,
-  /^(?:(?:change|replace)[-_ ]?(?:me|this)|your[-_ ][a-z_ -]+|placeholder|redacted|todo|x{3,}|\*+|\.{3})$/i,
-];
-const VARIABLE = /\$\{\w+[^{}\n]*\}|\$\([A-Z_][A-Z\d_]*\)|\{\{[^{}\n]+\}\}/;
-
 function isHarmless({ kind }: WrittenObject, value: WrittenValue): boolean {
   return [value.text, ...(kind === 'secret' ? [decodedText(value)] : [])].some((written) => {
     const text = written.trim();
     if (isPlaceholder(text)) return true;
     // Flux also decrypts a SOPS file that is the value of a Secret.
     if (isSopsText(text)) return readableSecrets(text).length === 0;
-    return VARIABLE.test(text) && !hasSecretBesideVariables(text, value);
+    if (kind === 'secret' && isPlainAddress(text)) return !/hook|token|secret|passw/i.test(value.path.at(-1) ?? '');
+    if (!VARIABLE.test(text) || hasSecretBesideVariables(text, value)) return false;
+    return !text.includes('\n') || isTemplateOfSecret(text);
   });
-}
-
-function isPlaceholder(text: string): boolean {
-  return /^(?:true|false|)$/i.test(text) || PLACEHOLDERS.some((one) => one.test(text));
 }
 
 /** `${NAME:=default}` and `${NAME:-default}`, with or without the colon. */
@@ -191,7 +189,8 @@ function hasSecretBesideVariables(text: string, { path, variable = '' }: Written
   const isNamedSecret = isSecretWord(path.at(-1) ?? '') || isSecretVariable(variable);
   if ([...rest.matchAll(WITH_DEFAULT)].some(([, name = '']) => isNamedSecret || isSecretWord(name.toLowerCase())))
     return true;
-  return [rest, rest.replaceAll(WITH_DEFAULT, '$2')].some(
-    (one) => assignsSecret(one) || findSecretsByPattern(one).length > 0,
+  // The colon of a default is not the one before a URL's password.
+  return [rest.replaceAll(WITH_DEFAULT, '$${$1}'), rest.replaceAll(WITH_DEFAULT, '$2')].some(
+    (one) => assignsSecret(one) || assignedCredentials(one).length > 0 || findSecretsByPattern(one).length > 0,
   );
 }

@@ -64,7 +64,8 @@ function matchedLength(text: string, start: number, form: string): number {
   return length === form.length || isCutOff ? length : 0;
 }
 
-function isOrdinary(form: string): boolean {
+/** True for what could be an ordinary word or number. */
+export function isOrdinary(form: string): boolean {
   return form.length < MIN_DISTINCT_LENGTH || /^[A-Za-z][a-z-]{0,11}$/.test(form);
 }
 
@@ -72,15 +73,17 @@ function encodedForms(value: string): readonly string[] {
   const decoded = /^[A-Za-z0-9+/]{40,}=*$/.test(value) ? decodePem(value) : value;
   const pieces = parsePem(decoded)[0] === undefined ? piecesOf(value) : [decoded, ...pemLines(decoded)];
   return [value, ...pieces].flatMap((text) => [
-    text,
-    ...quotedForms(text),
-    ...urlForms(text),
-    ...insideBase64(text),
+    ...encodingsOf(text),
     Buffer.from(text).toString('base64'),
     ...(isOrdinary(text) || text.length > MAX_RECODED_LENGTH
       ? []
       : [text.toLowerCase(), Buffer.from(text).toString('hex')]),
   ]);
+}
+
+/** The text as it is, quoted, in a URL, and within base64. */
+export function encodingsOf(text: string): readonly string[] {
+  return [text, ...quotedForms(text), ...urlForms(text), ...insideBase64(text)];
 }
 
 /** The text inside the quotes of JSON, of JSON within JSON, of Go's JSON, of YAML and of a shell. */

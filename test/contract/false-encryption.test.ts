@@ -104,3 +104,16 @@ test.each([
     expect(said.includes('warning: no key on this computer opens')).toBe(recipient === other.recipient);
   }
 });
+
+test.each([
+  ['^name$', SECRET.replace('db', 'hidden-canary')],
+  ['^spec$', `${SECRET}spec:\n  a: hidden-canary\n`],
+  ['^a_unencrypted$', 'a_unencrypted: hidden-canary\npassword: hunter2\n'],
+])('the repair of a file under the rule %s makes no encrypted value readable', async (rule, plain) => {
+  const { ichor, read } = project({ 'a.yaml': await encrypted(rule, plain) });
+
+  await ichor('secrets encrypt a.yaml');
+
+  expect(read('a.yaml')).not.toMatch(/hidden-canary|hunter2/);
+  expect(await ichor('secrets decrypt a.yaml')).toBe(plain.replaceAll(/\s+/g, ' '));
+});

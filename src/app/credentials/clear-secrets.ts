@@ -1,9 +1,8 @@
 /** Finds a falsely encrypted bundle, unexpected recipients, and Secrets of the chain that Git would commit in the clear. It decrypts nothing. */
-import { basename, dirname, resolve } from 'node:path';
+import { basename, dirname, join, resolve, sep } from 'node:path';
 import { run } from '../../addons/git/repository.ts';
 import { messageOf } from '../../base/errors.ts';
 import { shellWord } from '../../base/shell-word.ts';
-import { readTextFile } from '../../base/text-file.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import { markAccepted } from '../../spec/accept.ts';
 import type { Finding } from '../../spec/finding.ts';
@@ -14,7 +13,8 @@ import { findRepositoryRoot, realPathOf } from '../project/repository.ts';
 import { falseEncryptionText, readableSecrets } from '../../secrets/readable.ts';
 import { isSopsText } from '../../secrets/sops/file.ts';
 import { recipientFindings } from '../../secrets/recipient-check.ts';
-import { keysOfFile } from '../../secrets/sops/key-names.ts';
+import { repositoryToRead } from '../../spec/gitops.ts';
+import { filesAround, smallText, sopsFilesAmong } from './surroundings.ts';
 import { encryptableFilesOf } from '../../spec/secret-sources.ts';
 
 type GitHost = Pick<Host, 'cwd' | 'env' | 'signal'>;
@@ -33,10 +33,7 @@ const LIST_FILE = [
 ];
 
 export async function clearSecretFindings(host: GitHost, cluster: Cluster): Promise<readonly Finding[]> {
-  const encrypted = encryptableFilesOf(cluster).flatMap((file) => {
-    const keys = keysOfFile(textOrEmpty(resolve(host.cwd, file)));
-    return keys === undefined ? [] : { ...keys, file };
-  });
+  const encrypted = sopsFilesAmong(host.cwd, [...encryptableFilesOf(cluster), ...(await manifestsOf(host, cluster))]);
   const findings = [...bundleFindings(host, cluster), ...(await recipientFindings(host.cwd, encrypted))];
   for (const [index, { file }] of (cluster.bootstrap?.secrets ?? []).entries()) {
     const problem = await clearSecretProblem(host, file);
@@ -47,7 +44,7 @@ export async function clearSecretFindings(host: GitHost, cluster: Cluster): Prom
 
 export async function clearSecretProblem(host: GitHost, file: string): Promise<Finding | undefined> {
   const path = realPathOf(resolve(host.cwd, file));
-  const names = [...new Set(readableSecrets(textOrEmpty(path)).flatMap(({ secret }) => secret ?? []))];
+  const names = [...new Set(readableSecrets(smallText(path)).flatMap(({ secret }) => secret ?? []))];
   const why = names.length === 0 ? undefined : await whyExposed(host, path);
   if (why === undefined) return undefined;
   return {
@@ -57,9 +54,18 @@ export async function clearSecretProblem(host: GitHost, file: string): Promise<F
   };
 }
 
+/** The files of the GitOps checkout that SOPS can encrypt. */
+async function manifestsOf(host: GitHost, cluster: Cluster): Promise<readonly string[]> {
+  const checkout = repositoryToRead(cluster)?.checkout;
+  if (checkout === undefined) return [];
+  const top = resolve(host.cwd, checkout);
+  const files = await filesAround(host, join(top, '.sops.yaml'));
+  return files.filter((file) => /\.(?:ya?ml|json|env)$/.test(file) && resolve(host.cwd, file).startsWith(top + sep));
+}
+
 /** A bundle without a `sops` block is in the clear by its owner's choice, and each use of it warns. */
 function bundleFindings({ cwd }: GitHost, cluster: Cluster): readonly Finding[] {
-  const text = textOrEmpty(resolve(cwd, cluster.secrets));
+  const text = smallText(resolve(cwd, cluster.secrets));
   const readable = isSopsText(text) ? readableSecrets(text) : [];
   if (readable.length === 0) return [];
   const problem = {
@@ -68,15 +74,6 @@ function bundleFindings({ cwd }: GitHost, cluster: Cluster): readonly Finding[] 
     hint: `Run \`ichor secrets encrypt ${shellWord(cluster.secrets)}\`. It repairs the file, and says what to rotate.`,
   };
   return [findingAt(cluster, problem, ['secrets'])];
-}
-
-function textOrEmpty(path: string): string {
-  try {
-    return readTextFile(path, path);
-  } catch {
-    // It is binary or missing, which other rules report.
-    return '';
-  }
 }
 
 /** Undefined if Git ignores the file, or if no repository contains it. */

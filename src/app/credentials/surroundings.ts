@@ -11,6 +11,8 @@ import { defaultFile } from '../project/default-file.ts';
 import { clusterFilesAmong } from '../project/fleet.ts';
 import { askGit } from '../project/git-history.ts';
 import { findRepositoryRoot, readableYamlFiles } from '../project/repository.ts';
+import type { KeyedFile } from '../../secrets/recipient-check.ts';
+import { keysOfFile } from '../../secrets/sops/key-names.ts';
 
 /** Enough for `kubernetes/apps/NAMESPACE/NAME/app/`. Without a repository, the folder may be a whole home directory. */
 const DEPTH_WITHOUT_REPOSITORY = 6;
@@ -20,7 +22,7 @@ const MAX_FILE_BYTES = 16 * 2 ** 20;
  * The files of the repository that has `file`, without those that Git ignores. Outside of one, the YAML files below its rules and below the
  * cluster file. Paths are relative to the working directory.
  */
-export async function filesAround(host: Host, file: string): Promise<readonly string[]> {
+export async function filesAround(host: Pick<Host, 'cwd' | 'env'>, file: string): Promise<readonly string[]> {
   const { cwd } = host;
   const path = resolve(cwd, file);
   const root = findRepositoryRoot(dirname(path));
@@ -59,6 +61,13 @@ export async function clustersAmong(
     else clusters.push(loaded.cluster);
   }
   return { clusters, unread };
+}
+
+export function sopsFilesAmong(cwd: string, files: readonly string[]): readonly KeyedFile[] {
+  return [...new Set(files.map((file) => resolve(cwd, file)))].flatMap((path) => {
+    const keys = keysOfFile(smallText(path));
+    return keys === undefined ? [] : { ...keys, file: relative(cwd, path) };
+  });
 }
 
 /** Empty for a file that is missing, binary or too large to be a manifest. */

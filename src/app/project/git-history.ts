@@ -25,7 +25,7 @@ const MAX_OUTPUT_BYTES = 64 * 2 ** 20;
 const OPTIONS = ['--literal-pathspecs', '--no-optional-locks', '-c', 'core.fsmonitor=false'];
 /** The same patches under any user's config. A `textconv` would decrypt files. */
 const PATCHES = ['--unified=0', '--root', '-m', '--no-color', '--no-ext-diff', '--no-textconv', '--no-show-signature'];
-const VARIABLES = {
+export const LOCAL_GIT_VARIABLES: GitHost['env'] = {
   // A partial clone would download a commit that it is asked about. Older releases of Git know only the second variable.
   GIT_NO_LAZY_FETCH: '1',
   GIT_ALLOW_PROTOCOL: 'none',
@@ -190,7 +190,12 @@ class LocalHistory implements GitHistory {
     const { error, status, stdout, stderr } = spawnSync(
       'git',
       ['-C', this.#folder, ...OPTIONS, ...(place ?? []), ...args],
-      { env: { ...this.#host.env, ...VARIABLES }, encoding: 'utf8', timeout: TIMEOUT_MS, maxBuffer: MAX_OUTPUT_BYTES },
+      {
+        env: { ...this.#host.env, ...LOCAL_GIT_VARIABLES },
+        encoding: 'utf8',
+        timeout: TIMEOUT_MS,
+        maxBuffer: MAX_OUTPUT_BYTES,
+      },
     );
     if (error !== undefined && 'code' in error && error.code === 'ENOENT')
       throw new Error('there is no `git` on the PATH');

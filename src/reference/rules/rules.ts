@@ -95,7 +95,7 @@ export function whyNotAcceptable(rule: Rule): string | undefined {
   const { severity, about } = rule;
   if (severity === 'error') return 'it is an error';
   if (about === 'run' && !predictsFailure(rule)) return 'it describes one run, and the next run may differ';
-  if (about === 'secrets') return '`ichor secrets check` does not read the cluster file';
+  if (about === 'secrets') return '`ichor secrets check` does not read `accept`';
   return about === 'accept' ? 'it is about `accept` itself' : undefined;
 }
 

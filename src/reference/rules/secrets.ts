@@ -33,7 +33,7 @@ export const SECRET_RULES = {
   'bundle-token': ['error', 'A join token is malformed.', 'Restore the bundle, or run `ichor secrets import`.'],
   'history-not-checked': [
     'notice',
-    'Git cannot say whether a file was ever committed in the clear.',
+    'A part of the history was not searched, as in a shallow clone.',
     'Run the check in a complete clone.',
   ],
   'not-encrypted': [

@@ -188,7 +188,8 @@ function commentsOf(walk: Walk, metadata: SopsDocument['metadata']): Comment[] {
   return comments;
 }
 
-function commentTokens(text: string): readonly (readonly [number, string])[] {
+/** The offset and text of each comment, with its `#`. */
+export function commentTokens(text: string): readonly (readonly [number, string])[] {
   const found: [number, string][] = [];
   let offset = 0;
   let isScalarNext = false;

@@ -1,28 +1,15 @@
-import { execFile } from 'node:child_process';
-import { basename, resolve } from 'node:path';
-import { promisify } from 'node:util';
-import { IchorError, messageOf } from '../../../base/errors.ts';
-import { wallClock } from '../../../base/system.ts';
-import { byRule } from '../../../reference/rules/rules.ts';
-import { checkBundle } from '../../../secrets/bundle-check.ts';
-import { loadRequiredBundle } from '../../../secrets/bundle-file.ts';
-import { checkPlaintextSecrets, readTrackedFiles } from '../../../secrets/plaintext.ts';
+import { basename } from 'node:path';
+import { checkSecrets, type Searched } from '../../../app/credentials/check-secrets.ts';
+import { searchedHistoryText, shortList } from '../../../app/credentials/history-search.ts';
+import { IchorError } from '../../../base/errors.ts';
+import { counted } from '../../../base/plural.ts';
 import { checkCreationRules } from '../../../secrets/sops/creation-rules.ts';
-import { createSystemSources } from '../../../secrets/system-sources.ts';
-import type { Finding } from '../../../spec/finding.ts';
 import type { IchorContext } from '../../context.ts';
 import { Exit } from '../../failure.ts';
 import type { OutputFlags } from '../../flags.ts';
 import { readInput } from '../../input.ts';
 import { stdoutColours, printJson, printProse } from '../../output.ts';
 import { countFindings, renderFindings } from '../../terminal/findings.ts';
-import { readAs } from '../../../app/project/other-files.ts';
-import { BUNDLE_KIND } from '../../../spec/other-file.ts';
-import { leakFindings } from '../../../app/credentials/committed-secrets.ts';
-import { renderBundle } from '../../../secrets/bundle.ts';
-
-const run = promisify(execFile);
-const MAX_GIT_BYTES = 64 * 1024 * 1024;
 
 export async function runCheckSecrets(
   this: IchorContext,
@@ -34,53 +21,33 @@ export async function runCheckSecrets(
     throw new IchorError('invalid-input', 'there is nothing to check', {
       hint: 'Specify a bundle, or pass --git or --staged.',
     });
-  const findings: Finding[] = [];
-  if (file !== undefined) findings.push(...(await bundleFindings(this, file)));
-  if (isGit)
-    findings.push(
-      ...checkPlaintextSecrets(await readTrackedFiles(createGitRunner(this), flags.staged ? 'staged' : 'all')),
-    );
+  const isRules = file !== undefined && basename(file) === '.sops.yaml';
+  const ofRules = isRules ? checkCreationRules(await readInput(this, file), file) : [];
+  const scope = flags.staged ? 'staged' : 'all';
+  const { findings: others, searched } = await checkSecrets(this, { file, scope: isGit ? scope : undefined });
+  const findings = [...ofRules, ...others];
   const isBad = findings.some((finding) => finding.severity === 'error');
   if (flags.output === 'json') {
-    printJson(this, { ok: !isBad, findings });
+    printJson(this, { ok: !isBad, findings, searched });
   } else {
     if (findings.length > 0) printProse(this, renderFindings(findings, stdoutColours(this)));
+    for (const line of searchedLines(searched, flags.staged)) printProse(this, line);
     printProse(this, countFindings(findings));
   }
   if (isBad) throw new Exit(1);
 }
 
-async function bundleFindings(context: IchorContext, file: string): Promise<readonly Finding[]> {
-  if (basename(file) === '.sops.yaml') return checkCreationRules(await readInput(context, file), file);
-  const { identities, exec } = createSystemSources({ folder: context.cwd, env: context.env, signal: context.signal });
-  const { bundle, isEncrypted, warnings } = await readAs(context.cwd, file, BUNDLE_KIND, () =>
-    loadRequiredBundle({
-      path: resolve(context.cwd, file),
-      env: context.env,
-      exec,
-      identities,
-    }),
-  );
-  const plain: readonly Finding[] = isEncrypted
-    ? []
-    : warnings.map((message) => ({ ...byRule('plaintext-bundle'), message }));
-  return [
-    ...checkBundle(bundle, { now: wallClock.date() }),
-    ...plain,
-    ...leakFindings(context, file, renderBundle(bundle)),
-  ];
-}
-
-function createGitRunner(context: IchorContext): (args: readonly string[]) => Promise<string> {
-  return async (args) => {
-    try {
-      return (await run('git', [...args], { cwd: context.cwd, maxBuffer: MAX_GIT_BYTES, signal: context.signal }))
-        .stdout;
-    } catch (reason) {
-      throw new IchorError('failed', `git ${args.join(' ')} failed: ${messageOf(reason)}`, {
-        hint: 'Run this inside a Git work tree.',
-        cause: reason,
-      });
-    }
-  };
+function searchedLines({ files, encrypted, history, unread }: Searched, isStaged: boolean): readonly string[] {
+  const lines: string[] = [];
+  if (files !== undefined) {
+    const skipped = files.skipped === 0 ? '' : `, and skipped ${files.skipped} (binary, over 64 MiB or a submodule)`;
+    lines.push(
+      `Searched ${counted(files.read, isStaged ? 'staged file' : 'tracked file')} of the whole repository${skipped}.`,
+    );
+  }
+  if (encrypted > 0) lines.push(`Checked the recipients of ${counted(encrypted, 'SOPS file')}.`);
+  lines.push(history === undefined ? 'No history was searched.' : searchedHistoryText(history));
+  if (unread.length > 0)
+    lines.push(`Not searched for: the secrets of ${shortList(unread)}, which this check cannot read.`);
+  return lines;
 }

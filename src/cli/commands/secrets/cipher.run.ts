@@ -1,4 +1,4 @@
-import { resolve } from 'node:path';
+import { dirname, resolve } from 'node:path';
 import { IchorError } from '../../../base/errors.ts';
 import { wallClock } from '../../../base/system.ts';
 import {
@@ -16,9 +16,19 @@ import { namedFileOf, say } from '../../output.ts';
 import { safeText } from '../../terminal/safe-text.ts';
 import type { CipherFlags } from './route.ts';
 import { shellWord } from '../../../base/shell-word.ts';
-import { reportAccess, reportRecipients, warnIfDataKeyStays } from '../../../app/credentials/file-access.ts';
-import { leakFindings } from '../../../app/credentials/committed-secrets.ts';
-import { listSecrets } from '../../../secrets/readable.ts';
+import {
+  reportAccess,
+  reportRecipients,
+  sayFindings,
+  warnIfDataKeyStays,
+} from '../../../app/credentials/file-access.ts';
+import { searchedHistoryText, searchHistory, shortList } from '../../../app/credentials/history-search.ts';
+import { findRepositoryRoot, realPathOf } from '../../../app/project/repository.ts';
+import { plural } from '../../../base/plural.ts';
+import { readTextFile } from '../../../base/text-file.ts';
+import { knownSecretsIn } from '../../../secrets/known-secrets.ts';
+import { commentFindings } from '../../../secrets/plaintext.ts';
+import { readableComments } from '../../../secrets/readable-comments.ts';
 import { MAX_SECRET_BYTES, refuseLarger } from '../../../base/credential.ts';
 import { defaultEncryption } from '../../../app/credentials/default-encryption.ts';
 import { reportRemainingAccess } from '../../../app/credentials/remaining-access.ts';
@@ -31,14 +41,33 @@ export async function runEncrypt(this: IchorContext, flags: CipherFlags, file: s
     `${file}: encrypted (${form}) for ${recipients.join(', ')}. Unencrypted copies in Git or in backups remain, so rotate any secret that was ever committed.`,
   );
   if (leftReadable.length > 0)
-    say(
-      this,
-      `The rule in .sops.yaml leaves these values readable: ${listSecrets(leftReadable.map((what) => ({ what })))}.`,
-    );
-  for (const { severity, message, hint } of plain === undefined ? [] : leakFindings(this, file, plain))
-    say(this, `${severity}: ${message}\n  hint: ${hint}`);
+    say(this, `The rule in .sops.yaml leaves these values readable: ${shortList(leftReadable)}.`);
+  if (form === 'sops') reportComments(this, file);
+  if (plain !== undefined) await reportLeaks(this, file, plain);
   await reportAccess(this, file, recipients);
   await warnIfDataKeyStays(this, file);
+}
+
+function reportComments(context: IchorContext, file: string): void {
+  const text = readTextFile(resolve(context.cwd, file));
+  const lines = readableComments(text).flatMap(({ line, hasCredential }) => (hasCredential ? [] : String(line)));
+  if (lines.length > 0)
+    say(
+      context,
+      `The rule leaves the ${plural(lines.length, 'comment on line', 'comments on lines')} ${shortList(lines)} readable.`,
+    );
+  sayFindings(
+    context,
+    commentFindings({ path: file, text }).map((finding) => ({ ...finding, severity: 'warning' })),
+  );
+}
+
+async function reportLeaks(context: IchorContext, file: string, plain: string): Promise<void> {
+  const root = findRepositoryRoot(dirname(realPathOf(resolve(context.cwd, file))));
+  if (root === undefined) return;
+  const { findings, searched } = await searchHistory(context, root, knownSecretsIn(file, plain));
+  if (searched !== undefined) say(context, searchedHistoryText(searched));
+  sayFindings(context, findings);
 }
 
 export async function runDecrypt(this: IchorContext, flags: { readonly to?: string }, file: string): Promise<void> {

@@ -117,7 +117,7 @@ const check = buildCommand<OutputFlags & { readonly git: boolean; readonly stage
     flags: {
       git: {
         kind: 'boolean',
-        brief: 'Search all files that Git tracks here for unencrypted secrets',
+        brief: 'Search the whole repository and its history for unencrypted secrets',
         default: false,
       },
       staged: {
@@ -135,7 +135,7 @@ const check = buildCommand<OutputFlags & { readonly git: boolean; readonly stage
   },
   docs: docsOf(
     'Check a bundle, or search Git for unencrypted secrets',
-    'Exit code 0: nothing found. 1: something is wrong.',
+    'It also compares the recipients of encrypted files with .sops.yaml. Exit code 0: no errors. 1: something is wrong.',
   ),
 });
 
