@@ -1,6 +1,7 @@
 /** No edit of a volume takes the data from under a claim unannounced, neither at once nor at the next boot. */
 import { describe, expect, test } from 'vitest';
 import { once } from '../../src/base/once.ts';
+import { convergeUnattended } from '../../src/lifecycle/apply/converge-operation.ts';
 import type { Plan } from '../../src/lifecycle/core/plan/plan.ts';
 import { operations } from '../../src/lifecycle/subjects.ts';
 import { visibleFiles } from '../../src/sim/machine/written-files.ts';
@@ -19,6 +20,7 @@ const DISKS = [
   { name: 'sda', sizeBytes: 64 * 2 ** 30, transport: 'ata' },
   { name: 'nvme0n1', sizeBytes: 10 * 2 ** 30, transport: 'nvme', serial: 'N1' },
   { name: 'nvme1n1', sizeBytes: 10 * 2 ** 30, transport: 'nvme', serial: 'N2' },
+  { name: 'nvme2n1', sizeBytes: 10 * 2 ** 30, transport: 'nvme', serial: 'N3' },
 ] as const;
 
 const document = (kind: string, fields: string, name = 'data'): string =>
@@ -201,24 +203,135 @@ test('a volume that is in use keeps its old type in the config', async () => {
   expect(hasFile(world)).toBe(true);
 });
 
-test.each<Form>(['directory', 'existing'])(
-  'a volume of the form %s is not replaced under a running pod',
-  async (from) => {
-    const world = await worldWith(FORMS.partition, {
-      inside: await withFile(from),
-      confirmed: [`erase:cp-1/${idOf(from)}`],
-    });
-    const path = '/api/v1/namespaces/kube-system/pods/db';
-    world.put(path, { ...objectsWithData('cp-1')[path], status: { phase: 'Running' } });
-    await world.clock.advance(60_000);
+const POD = '/api/v1/namespaces/kube-system/pods/db';
 
-    expect(await world.apply()).toMatchObject({
-      exit: 4,
-      message: expect.stringContaining('in use by kube-system/db'),
-    });
-    expect(hasFile(world)).toBe(true);
-  },
-);
+async function startPod(world: OperatorWorld): Promise<OperatorWorld> {
+  world.put(POD, { ...objectsWithData('cp-1')[POD], status: { phase: 'Running' } });
+  await world.clock.advance(60_000);
+  return world;
+}
+
+const unattended = (world: OperatorWorld) =>
+  world.using((one) => one.run(convergeUnattended('all', true), {}, new AbortController().signal));
+const IN_USE = { exit: 4, message: expect.stringContaining('in use by kube-system/db') };
+const EDITS = { ...FORMS, none: '', renamed: document('User', on('N2'), 'other') };
+
+describe.each(NAMES)('a claim on a volume of the form %s', (from) => {
+  test.each(Object.entries(EDITS).filter(([to]) => to !== from))(
+    'keeps it from becoming %s unattended, or under a pod',
+    async (_, documents) => {
+      const world = await worldWith(documents, {
+        inside: await withFile(from),
+        confirmed: [`erase:cp-1/${idOf(from)}`],
+      });
+
+      expect((await unattended(world)).plan?.left).toContainEqual(expect.objectContaining({ to: 'person' }));
+      expect(hasFile(world)).toBe(true);
+
+      const changes = (await startPod(world)).changes();
+
+      expect(await world.apply()).toMatchObject(IN_USE);
+      expect([hasFile(world), world.changes()]).toEqual([true, changes]);
+    },
+  );
+});
+
+describe('the files of a directory that has left the file', () => {
+  const left = async () => applied('', { inside: await withFile('directory') });
+
+  test.each(NAMES.filter((to) => to !== 'directory'))('are covered by the form %s only with consent', async (to) => {
+    const world = await worldWith(FORMS[to], { inside: await left() });
+    const confirmed = [`erase:cp-1/${idOf(to)}`];
+
+    expect((await unattended(world)).plan?.left?.[0]).toMatchObject({ to: 'person', confirm: confirmed });
+    const refused = await world.apply();
+
+    expect([refused.exit, namesClaim(refused.plan), hasFile(world)]).toEqual([4, true, true]);
+    expect(
+      await (await worldWith(FORMS[to], { inside: await startPod(await left()), confirmed })).apply(),
+    ).toMatchObject(IN_USE);
+    expect(hasFile(await applied(FORMS[to], { inside: world, confirmed }))).toBe(false);
+  });
+
+  test('get their directory back unattended, under a pod', async () => {
+    const world = await worldWith(FORMS.directory, { inside: await startPod(await left()) });
+
+    await unattended(world);
+
+    expect([hasFile(world), (await world.plan()).plan.steps]).toEqual([true, []]);
+  });
+});
+
+test.each<[string, string, string]>([
+  ['a mount over a path without files', '', FORMS.partition],
+  ['growth', FORMS.partition, document('User', on('N1', 'minSize: 6GiB, maxSize: 8GiB, grow: true'))],
+  ['the removal of a volume without a claim', FORMS.partition + EDITS.renamed, FORMS.partition],
+])('%s runs unattended beside a pod', async (_, before, after) => {
+  const inside = await startPod(await applied(before, { inside: (await base())() }));
+  const world = await worldWith(after, { inside });
+
+  const { outcomes } = await unattended(world);
+
+  expect(outcomes).toContainEqual({ kind: 'done', step: expect.objectContaining({ kind: 'apply-volumes' }) });
+  expect((await world.plan()).plan.steps).toEqual([]);
+});
+
+test("a missing disk's successor is mounted unattended, under a pod and over files that were given up", async () => {
+  const inside = await applied(FORMS.partition, { inside: await withFile('directory'), confirmed: ERASE });
+  inside.simulation.fault('cp-1', { kind: 'disk-missing', disk: 'nvme0n1' });
+  await reboot(inside);
+  const world = await worldWith(document('User', on('N2')), { inside: await startPod(inside) });
+
+  await unattended(world);
+  await world.clock.advance(120_000);
+
+  expect((await volumesOn(world, 'cp-1')).find(({ id }) => id === 'u-data')).toMatchObject({ phase: 'ready' });
+});
+
+test('without Kubernetes, a directory with files is not covered', async () => {
+  const world = await worldWith(FORMS.partition, {
+    inside: await withFile('directory'),
+    isWithoutKubernetes: true,
+    confirmed: ERASE,
+  });
+
+  const { outcomes } = await world.apply();
+
+  expect(outcomes.map((one) => one.kind === 'failed' && one.error.message)).toContainEqual(
+    expect.stringContaining('whether a pod uses'),
+  );
+  expect(hasFile(world)).toBe(true);
+});
+
+test.each<[string, string, string, (world: OperatorWorld) => void]>([
+  ['in use by', FORMS.partition, '', (world) => world.put(POD, objectsWithData('cp-1')[POD])],
+  ['would hide files', '', FORMS.partition, (world) => world.simulation.fault('cp-1', { kind: 'file', path: FILE })],
+])('the step itself says "%s" of what came after the plan', async (words, before, after, arrive) => {
+  const inside = await applied(before, { inside: (await base())() });
+  const world = await worldWith(after, {
+    inside,
+    onEvent: ({ kind }) => void (kind === 'step-started' && arrive(inside)),
+  });
+
+  expect(await world.apply()).toMatchObject({ exit: 4, message: expect.stringContaining(words) });
+});
+
+test.each(
+  Object.entries({ ...EDITS, elsewhere: document('User', `volumeType: disk\n${on('N3', '')}`) }).filter(
+    ([to]) => to !== 'partition',
+  ),
+)('an undeclared neighbour keeps its file when a partition becomes %s', async (to, documents) => {
+  const [neighbour, path] = [document('User', on('N1', 'maxSize: 1GiB'), 'next'), '/var/mnt/next/kept'];
+  const inside = await applied(FORMS.partition + neighbour, { inside: await withFile('partition') });
+  inside.simulation.fault('cp-1', { kind: 'file', path });
+  await applied(FORMS.partition, { inside });
+
+  const { exit } = await (await worldWith(documents, { inside, confirmed: ERASE })).apply();
+  await applied((exit === 0 ? documents : FORMS.partition) + neighbour, { inside });
+
+  expect(exit).toBe(to === 'disk' ? 4 : 0);
+  expect(visibleFiles(inside.simulation.view('cp-1').machine)).toContain(path);
+});
 
 test('a rename and an upgrade go in one run', async () => {
   const edit = (config: string): string => config + document('User', on('N2'), 'other');

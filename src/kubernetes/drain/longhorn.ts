@@ -8,11 +8,16 @@ export interface ReplicaPlace {
   readonly path: string;
 }
 
+interface Replica extends ReplicaPlace {
+  /** A process of Longhorn has the replica's files open. */
+  readonly isRunning?: boolean;
+}
+
 export interface ReplicatedVolume {
   /** The volume's name, with its claim if it has one. */
   readonly name: string;
   /** The replicas that hold a complete copy. */
-  readonly replicas: readonly ReplicaPlace[];
+  readonly replicas: readonly Replica[];
 }
 
 export function replicatedVolumes(
@@ -31,7 +36,11 @@ export function replicatedVolumes(
       name: claim === '' ? name : `${name} (claim ${text(user, 'namespace') ?? ''}/${claim})`,
       replicas: complete
         .filter((spec) => text(spec, 'volumeName') === name)
-        .map((spec) => ({ node: text(spec, 'nodeID') ?? '', path: text(spec, 'diskPath') ?? '' })),
+        .map((spec) => ({
+          node: text(spec, 'nodeID') ?? '',
+          path: text(spec, 'diskPath') ?? '',
+          isRunning: spec['desireState'] === 'running',
+        })),
     };
   });
 }

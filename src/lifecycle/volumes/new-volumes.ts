@@ -1,11 +1,12 @@
 /** Finds a place for the volumes that a running node does not have yet. */
 import { resolveDiskSelector } from '../../images/disks/selector.ts';
-import { isVolumeDocument } from '../../images/disks/volume-documents.ts';
+import { declaredVolumes, isVolumeDocument, mountPathOf, volumeIdOf } from '../../images/disks/volume-documents.ts';
 import { valueOf } from '../../observe/facts/observation.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import { diskExpression } from '../../render/disk-expression.ts';
 import { dataDiskExpression } from '../../spec/data-disk.ts';
 import type { Finding } from '../../spec/finding.ts';
+import { configOf } from '../core/step/draft.ts';
 import { findingAboutNode } from '../core/step/node-finding.ts';
 import { planDiskErasure } from './used-disk.ts';
 import { matchingDisks, type VolumeNeed } from './volume-needs.ts';
@@ -43,6 +44,19 @@ export function withoutDisk({ draft, node, observed }: VolumeWork, needs: readon
     if (resolved.kind === 'none') obstacles.set(need, resolved.why);
   }
   return obstacles;
+}
+
+/**
+ * The ids of the volumes that `documents` mount over a folder of EPHEMERAL. A directory is that folder, so it covers nothing. Where the node
+ * declares a volume already, the new one is its replacement, or the successor of its missing disk.
+ */
+export function newMounts({ draft, node, observed }: VolumeWork, documents: readonly string[]): readonly string[] {
+  const directories = declaredVolumes(configOf(draft, node.name)).filter(({ type }) => type === 'directory');
+  const declared = (valueOf(observed.facts.volumes) ?? []).filter(({ phase }) => phase !== 'undeclared');
+  const taken = new Set([...directories, ...declared].map(({ id }) => mountPathOf(id)));
+  return documents
+    .flatMap((document) => volumeIdOf(document) ?? [])
+    .filter((id) => mountPathOf(id) !== undefined && !taken.has(mountPathOf(id)));
 }
 
 /** Plans the erasure of used disks, and returns the volumes whose selectors are too wide for that. */

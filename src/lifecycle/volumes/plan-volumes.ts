@@ -41,6 +41,7 @@ import { volumeReady } from './steps/volume-ready.ts';
 import { undeclaredVolumes, volumeArguments, volumeNeeds, volumeText, type VolumeNeed } from './volume-needs.ts';
 import {
   ambiguousDiskFinding,
+  newMounts,
   noDiskFinding,
   noRoomFinding,
   placeVolumes,
@@ -239,6 +240,7 @@ export function planDocuments(
   const removed = (valueOf(observed.facts.config)?.differences ?? []).flatMap(({ document, path, change }) =>
     change === 'removed' && path === '' && documents.includes(document) ? document : [],
   );
+  const adds = newMounts(work, except(documents, removed));
   applyVolumes.add(draft, {
     node: node.name,
     ...(wasPlanned(draft, `apply-volumes/${node.name}`) && { item: 'rest' }),
@@ -251,6 +253,7 @@ export function planDocuments(
         old.filter(({ document }) => documents.includes(document)),
       ),
       ...(removed.length > 0 && { removed }),
+      ...(adds.length > 0 && { adds }),
       ...defaultsKeptOff(draft.input, observed),
     },
     because: `the running config differs in ${documents.join(', ')}`,

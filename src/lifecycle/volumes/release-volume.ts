@@ -1,18 +1,14 @@
 /** Takes a volume out of use on a running node. Talos changes a ready volume only after its document has been removed. */
 import { IchorError } from '../../base/errors.ts';
 import { monotonic, sleep, type Clock } from '../../base/system.ts';
-import { readLoad } from '../../kubernetes/drain/load.ts';
 import type { ObservedVolume } from '../../observe/facts/observation.ts';
 import { readVolumes } from '../../observe/facts/volumes.ts';
 import { isTalosError } from '../../talos-api/errors.ts';
-import { podsOnVolume } from '../core/runner/lost-claims.ts';
 import type { OpenNode } from '../core/step/change-node.ts';
 import { sendConfig } from '../core/step/send-config.ts';
-import type { StepContext } from '../core/step/step-context.ts';
 import { removeVolumeDocument } from './volume-documents.ts';
 
-export const IN_USE =
-  'Talos does not unmount a volume that pods use. Find them with `kubectl get pods -A -o wide`, and remove them.';
+export const IN_USE = 'A pod may still hold the volume open. Find it with `kubectl get pods -A -o wide`, and stop it.';
 
 export interface Release {
   readonly id: string;
@@ -43,23 +39,6 @@ export async function releaseVolume(node: OpenNode, clock: Clock, release: Relea
       hint: 'No data was lost. Remove whatever uses the volume from the node (`kubectl get pods -A -o wide` lists the pods), then run this again.',
     },
   );
-}
-
-/**
- * For a volume that is replaced without a wipe, since only a wipe makes Talos notice its pods. They would keep their mount of the old data, and
- * start empty at some later restart.
- */
-export async function refuseIfPodsUse(
-  { name }: OpenNode,
-  { kubernetes, observation, signal }: StepContext,
-  id: string,
-): Promise<void> {
-  const session = kubernetes?.();
-  const pods = session === undefined ? [] : podsOnVolume(name, id, await readLoad(session, { signal }), observation);
-  if (pods.length > 0)
-    throw new IchorError('refused', `${id} on ${name} is in use by ${pods.join(', ')}`, {
-      hint: 'No data was lost. Stop these pods, then run this again.',
-    });
 }
 
 export async function findVolume({ session, options }: OpenNode, wanted: string): Promise<ObservedVolume | undefined> {

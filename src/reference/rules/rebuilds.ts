@@ -75,7 +75,7 @@ export const REBUILD_RULES = {
   ],
   'volumes-lost': [
     'warning',
-    'The run erases, may erase, or unmounts the data of persistent volumes or hostPath folders on the node.',
+    'The run erases, may erase, unmounts or hides the data of persistent volumes or hostPath folders on the node.',
     'Back up or move the data first.',
     'in-plan',
   ],

@@ -36,6 +36,7 @@ import { storageReboots } from './storage-reboots.ts';
 import { abandonedRotation, outdatedBundle } from './two-checkouts.ts';
 import { kubernetesUpgrade, rewrite } from './upgrades.ts';
 import { vmInstall, vmDestroy, vmNetboot, vmRebuild } from './vm-installs.ts';
+import { vmClaims } from './vm-claims.ts';
 import { vmNetbootApart } from './vm-netboot-apart.ts';
 import { vmConfigReboot, vmExtension, vmFailingInstaller, vmRollback, vmUpgrade } from './vm-upgrades.ts';
 import { vmLockedVolume, vmStateEncryption, vmVolumeEdits, vmVolumes } from './vm-volumes.ts';
@@ -151,6 +152,7 @@ export const SCENARIOS: readonly Scenario[] = [
   vmFailingInstaller,
   // Needs a blank data disk.
   vmVolumeEdits,
+  vmClaims,
   vmVolumes,
   vmConfigReboot,
   vmLockedVolume,

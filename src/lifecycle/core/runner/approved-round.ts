@@ -14,6 +14,7 @@ import type { Operation, Reading, Run } from './operation.ts';
 import { readOperation, violationsIn } from './reading.ts';
 import { needsLease, whyNoLease, type Acquisition } from '../engine/run-lease.ts';
 import type { EventBody } from '../engine/event.ts';
+import { refusalUnderPods } from './mount-guard.ts';
 import { Approval, isHighImpact } from './approval.ts';
 
 /** No other run can have begun and ended during a shorter prompt. */
@@ -161,7 +162,7 @@ async function promptForConsents(session: Session, consents: readonly Consent[])
 async function admit(session: Session, reading: Reading, isRepeated: boolean): Promise<readonly Step[]> {
   const { request, approval } = session;
   const { plan, input, note } = reading;
-  const refusal = refusalOf(plan);
+  const refusal = refusalOf(plan) ?? refusalUnderPods(plan.steps);
   if (refusal !== undefined) {
     request.onPlan?.(plan, note, input.observation);
     throw new IchorError('refused', refusal.message, optional('hint', refusal.hint));

@@ -1,23 +1,24 @@
-/** Finds the claims, host folders and Longhorn replicas whose data a step destroys or unmounts, by matching Talos' volumes and disks to their paths. */
+/** Finds the claims, host folders and Longhorn replicas whose data a step destroys or unmounts. */
 import { optional } from '../../../base/record.ts';
 import { shellWord } from '../../../base/shell-word.ts';
-import { mountPathOf } from '../../../images/disks/volume-documents.ts';
-import type { ReplicaPlace } from '../../../kubernetes/drain/longhorn.ts';
 import { podName } from '../../../kubernetes/drain/pods.ts';
 import { claimsOn, type ClusterLoad } from '../../../kubernetes/drain/preview.ts';
 import { registeredNode } from '../../../observe/facts/kubernetes-nodes.ts';
-import {
-  nodeIn,
-  valueOf,
-  type NodeFacts,
-  type Observation,
-  type ObservedVolume,
-} from '../../../observe/facts/observation.ts';
+import { nodeIn, valueOf, type Observation } from '../../../observe/facts/observation.ts';
 import { byRule } from '../../../reference/rules/rules.ts';
 import type { Finding } from '../../../spec/finding.ts';
 import type { Plan } from '../plan/plan.ts';
 import { traitsOf } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
+import {
+  isBelowMountOf,
+  nodeObjectName,
+  pathMatcher,
+  volumeAt,
+  wipedPathMatcher,
+  wipedReplicaMatcher,
+  type ReplicaMatcher,
+} from '../step/volume-paths.ts';
 
 /** The claims of a node that is both wiped and deleted are reported once. */
 export function lostDataFindings(
@@ -99,7 +100,7 @@ export function overwrittenClaimFindings(step: Step, load: ClusterLoad, observat
   // The hostname in maintenance mode is not that of the Node.
   const lost = claimsOn(registeredNode(name, observation)?.name ?? name, load).filter((claim) => {
     const path = load.claimPaths?.get(claim) ?? '';
-    const volume = labels.find((id) => id.startsWith('u-') && `${path}/`.startsWith(`${mountPathOf(id)}/`));
+    const volume = labels.find((id) => id.startsWith('u-') && isBelowMountOf(id)(path));
     return !path.startsWith('/dev/') && erased.includes(volume ?? 'EPHEMERAL');
   });
   return volumeWarningFactory(name, name)(
@@ -118,8 +119,12 @@ export interface Unmounting {
 
 export function unmountingsIn({ steps, findings }: Plan): readonly Unmounting[] {
   const removed = steps.flatMap((step) => {
-    const { unmounts: volumes = [] } = traitsOf(step);
-    return volumes.length === 0 ? [] : { node: step.node ?? '', volumes, fate: 'is unmounted' };
+    const { unmounts = [], covers = [] } = traitsOf(step);
+    const node = step.node ?? '';
+    return [
+      { node, volumes: unmounts, fate: 'is unmounted' },
+      { node, volumes: covers, fate: 'is hidden by a new volume' },
+    ].filter(({ volumes }) => volumes.length > 0);
   });
   const pending = findings
     .filter(({ rule }) => rule === 'volume-type-pending')
@@ -133,26 +138,13 @@ export function unmountedDataFindings(
   observation: Observation,
 ): readonly Finding[] {
   const node = nodeObjectName(name, observation);
-  const isLost = pathMatcher({ volumes, disks: [] }, nodeIn(observation, name)?.facts);
+  const isOnVolume = pathMatcher({ volumes, disks: [] }, nodeIn(observation, name)?.facts);
+  const isLost = (path: string): boolean => isOnVolume(path) || volumes.some((id) => isBelowMountOf(id)(path));
   const replicas = lastReplicas(load, (replica) => replica.node === node && isLost(replica.path));
   return [
     ...dataFindings({ name, isLost, fate }, load, observation),
     ...volumeWarningFactory(name, name)(LAST_REPLICA, replicas, MORE_REPLICAS),
   ];
-}
-
-/** The running pods that have a claim or a host folder on the volume. */
-export function podsOnVolume(name: string, id: string, load: ClusterLoad, observation: Observation): readonly string[] {
-  const node = nodeObjectName(name, observation);
-  const isOnVolume = pathMatcher({ volumes: [id], disks: [] }, nodeIn(observation, name)?.facts);
-  return load.pods
-    .filter((pod) => pod.node === node && pod.phase === 'Running')
-    .filter(({ namespace, claims, hostPaths }) =>
-      [...hostPaths, ...claims.flatMap((claim) => load.claimPaths?.get(`${namespace}/${claim}`) ?? [])].some(
-        isOnVolume,
-      ),
-    )
-    .map(podName);
 }
 
 interface Loss {
@@ -213,14 +205,6 @@ function replicaPlaceFindings(
   return [{ ...byRule('replicas-wiped'), message, node }];
 }
 
-type ReplicaMatcher = (replica: ReplicaPlace) => boolean;
-
-function wipedReplicaMatcher(step: Step, observation: Observation): ReplicaMatcher {
-  const node = nodeObjectName(step.node ?? '', observation);
-  const isWiped = wipedPathMatcher(step, nodeIn(observation, step.node ?? '')?.facts);
-  return (replica) => replica.node === node && isWiped(replica.path);
-}
-
 /** Longhorn cannot rebuild a replica after such a step. After any other wipe, the storage gate waits until it has. */
 function endsReplication(step: Step): boolean {
   const { givesUpQuorum, erasesEphemeral } = traitsOf(step);
@@ -278,12 +262,6 @@ export function wipedFolderFindings(
   );
 }
 
-function nodeObjectName(name: string, observation: Observation): string {
-  const facts = nodeIn(observation, name)?.facts;
-  // Talos registers the Node without the domain.
-  return registeredNode(name, observation)?.name ?? (facts && valueOf(facts.identity))?.hostname?.split('.')[0] ?? name;
-}
-
 /** The copy goes through the Talos API, so it works without Kubernetes. Only the archive form keeps the files' owners. */
 function copyHint(node: string, paths: readonly string[], observation: Observation): string {
   const folders = paths.filter((path) => !path.startsWith('/dev/')).toSorted();
@@ -328,55 +306,6 @@ function volumeWarningFactory(
             ...optional('node', node),
           },
         ];
-}
-
-/** Returns a predicate that is true if the step wipes a given directory or device on the node. */
-function wipedPathMatcher(step: Step, facts: NodeFacts | undefined): (path: string) => boolean {
-  const { wipes, erasesEphemeral } = traitsOf(step);
-  return pathMatcher(
-    { volumes: erasesEphemeral ? ['EPHEMERAL'] : (wipes?.volumes ?? []), disks: wipes?.disks ?? [] },
-    facts,
-  );
-}
-
-function pathMatcher(
-  { volumes: ids, disks }: Readonly<Record<'volumes' | 'disks', readonly string[]>>,
-  facts: NodeFacts | undefined,
-): (path: string) => boolean {
-  const volumes = (facts && valueOf(facts.volumes)) ?? [];
-  const devices = ((facts && valueOf(facts.disks)) ?? [])
-    .filter(({ devPath }) => disks.includes(devPath))
-    .flatMap(({ devPath, symlinks = [] }) => [devPath, ...symlinks]);
-  // A directory is lost both by its own id and with EPHEMERAL, and an external volume has no disk.
-  const mounts = volumes
-    .filter(({ id, phase }) => ids.includes(id) && phase === 'ready')
-    .flatMap(({ id }) => mountPathOf(id) ?? []);
-  return (path) => {
-    if (mounts.some((mount) => `${path}/`.startsWith(`${mount}/`))) return true;
-    // A disk, or a partition of it: sdb1, nvme0n1p1, …-part1.
-    const isOn = (device: string): boolean =>
-      path.startsWith(device) &&
-      (/\d$/.test(device) ? /^((p|-part)\d+)?$/ : /^((-part)?\d+)?$/).test(path.slice(device.length));
-    const volume = volumeAt(path, volumes);
-    // Where the node has not reported its volumes, any folder may be on EPHEMERAL.
-    if (volume === undefined && !path.startsWith('/dev/')) return ids.includes('EPHEMERAL');
-    return (
-      devices.some(isOn) || (volume !== undefined && (ids.includes(volume.id) || disks.includes(volume.disk ?? '')))
-    );
-  };
-}
-
-/** The volume with the closest mount point above `path`. Other writable paths, such as /opt, are overlays on EPHEMERAL. */
-function volumeAt(path: string, volumes: readonly ObservedVolume[]): ObservedVolume | undefined {
-  if (path.startsWith('/dev/'))
-    return volumes.find(({ id, location }) => path === location || path === `/dev/disk/by-partlabel/${id}`);
-  const [nearest] = volumes
-    .filter(
-      ({ type, disk, mountedAt }) =>
-        type !== 'directory' && disk !== undefined && mountedAt !== undefined && `${path}/`.startsWith(`${mountedAt}/`),
-    )
-    .toSorted((one, other) => (other.mountedAt?.length ?? 0) - (one.mountedAt?.length ?? 0));
-  return nearest ?? volumes.find(({ id }) => id === 'EPHEMERAL');
 }
 
 function describeClaims(claims: readonly string[], { pods, claimPaths }: ClusterLoad): readonly string[] {

@@ -37,6 +37,7 @@ import { readOverwrittenClaims, withDrainFindings } from './drain-findings.ts';
 import type { Operation, Reading, RunDeps } from './operation.ts';
 import { withConsequences } from '../plan/consequences.ts';
 import { emptiedIfRefused, withViolations, wouldBeRefused } from '../plan/refusal.ts';
+import { withMountUse } from './mount-guard.ts';
 import { withObstacles } from './obstacles.ts';
 import { VERSION_CONTROLLERS } from '../../../kubernetes/version-owners.ts';
 import { withWaitFindings } from './wait-findings.ts';
@@ -71,7 +72,8 @@ export async function readOperation<Facts>(
   // Only operations that apply the file stop for its warnings. A restore, rollback or shutdown must work in an emergency.
   const canStop = operation.converges === true;
   const mayRefuse = canStop && !isForDrift;
-  const whole = withConsequences(withPendingVolumes(reviewed, input, canStop), input, { canStop });
+  const guarded = await withMountUse(reviewed, { ...deps.tools, observation, signal });
+  const whole = withConsequences(withPendingVolumes(guarded, input, canStop), input, { canStop });
   const allowed = operation.isUnattended ? unattendedSubplan(whole, input) : whole;
   const asked = mayRefuse ? await withObstacles(deps.tools, { plan: allowed, observation }, signal) : allowed;
   const complete = withConsents(withPrecautions(asked, input, probes, canStop), input, deps.consents);

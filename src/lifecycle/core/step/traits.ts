@@ -73,6 +73,12 @@ export interface Traits {
   readonly wipes?: { readonly volumes: Texts; readonly disks: Texts };
   /** The volumes that pods can no longer use, although their data stays. */
   readonly unmounts?: Texts;
+  /** The volumes that the step takes from their paths without a drain, if only for a moment, and those that it mounts at a new path. */
+  readonly changesMounts?: { readonly releases: Texts; readonly adds?: Texts; readonly wipesDevice?: boolean };
+  /** The new volumes that hide files at their paths. */
+  readonly covers?: Texts;
+  /** The claims and folders whose data the step unmounts or hides, so that it never runs unattended. */
+  readonly takesFrom?: Texts | undefined;
   /** The step sends its config after the node's other steps, since it may wait for them. */
   readonly sendsLast?: boolean;
   /** The step erases EPHEMERAL, although it does not list what it `wipes`. */

@@ -2,11 +2,12 @@
  * Sends a running node its volume documents and nothing else, without a reboot. Talos creates new volumes at once, and applies changed size
  * limits at the next boot. A removal is done once Talos has closed the volume; `volume-ready` checks the others.
  */
-import { volumeIdOf } from '../../../images/disks/volume-documents.ts';
+import { mountPathOf, volumeIdOf } from '../../../images/disks/volume-documents.ts';
 import { changeNode, type OpenNode } from '../../core/step/change-node.ts';
-import type { StepContext } from '../../core/step/step-context.ts';
+import { guardMounts, type MountArguments } from '../../core/runner/mount-guard.ts';
+import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts';
 import type { Traits } from '../../core/step/traits.ts';
-import { IN_USE, refuseIfPodsUse, releaseVolume } from '../release-volume.ts';
+import { IN_USE, releaseVolume } from '../release-volume.ts';
 import type { ReplacementArguments } from '../old-volumes.ts';
 import { sendVolumeDocuments, differsIn, type VolumeDocuments } from '../volume-documents.ts';
 import { nodeIn, valueOf, type Observation } from '../../../observe/facts/observation.ts';
@@ -22,13 +23,16 @@ type VolumesStep = NodeStep<
     without?: Texts;
     /** The step only removes volumes, once the node's new ones are ready. */
     isLast?: true;
-  } & ReplacementArguments
+    /** The ids of the volumes that are mounted at a path where the node declares none so far. */
+    adds?: Texts;
+  } & ReplacementArguments &
+    MountArguments
 >;
 
 export const applyVolumes = defineStep<VolumesStep>({
   kind: 'apply-volumes',
   scope: 'node',
-  reads: ['stage', 'config', 'volumes'],
+  reads: ['stage', 'config', 'volumes', 'disks', 'identity'],
   sendsConfig: 'volumes',
   settles: (step, { document }) => step.args.volumes.includes(document),
   deadlineMs: 3 * 60_000,
@@ -43,16 +47,23 @@ export const applyVolumes = defineStep<VolumesStep>({
   },
 });
 
-function traits({
-  args: { removed = [], replaced = [], adopted = [], destroys, confirm, isLast },
-}: VolumesStep): Traits {
+function traits({ node, args }: VolumesStep): Traits {
+  const { removed = [], replaced = [], adopted = [], adds = [], covers = [], takesFrom, isLast } = args;
+  const destroys = [
+    ...(args.destroys ?? []),
+    ...covers.map((id) => `the files in ${mountPathOf(id)}, hidden by the new volume`),
+  ];
+  const confirm = [...(args.confirm ?? []), ...covers.map((id) => `${node}/${id}`)];
   return {
     isRoutine: true,
     mayBreakAddons: true,
     makesVolumes: true,
     unmounts: dataVolumeIds([...removed, ...replaced].filter((document) => !adopted.includes(document))),
     sendsLast: isLast === true,
-    destroys: destroys && confirm && { destroys, confirm },
+    changesMounts: { releases: dataVolumeIds([...new Set([...removed, ...replaced])]), adds },
+    covers,
+    takesFrom,
+    destroys: confirm.length === 0 ? undefined : { destroys, confirm },
   };
 }
 
@@ -61,11 +72,10 @@ function dataVolumeIds(documents: Texts): Texts {
   return documents.flatMap((document) => (document.startsWith('VolumeConfig/') ? [] : (volumeIdOf(document) ?? [])));
 }
 
-async function send(step: VolumesStep, context: StepContext, node: OpenNode): Promise<void> {
-  const { replaced = [], confirm = [] } = step.args;
-  const hidden = dataVolumeIds(replaced).filter((id) => confirm.includes(`${step.node}/${id}`));
-  for (const id of hidden) await refuseIfPodsUse(node, context, id);
-  for (const document of replaced)
+async function send(step: VolumesStep, context: StepContext, node: OpenNode): Promise<ActionOutcome | void> {
+  const retry = await guardMounts(step, context);
+  if (retry !== undefined) return retry;
+  for (const document of step.args.replaced ?? [])
     await releaseVolume(node, context.clock, { id: volumeIdOf(document) ?? '', document });
   await sendVolumeDocuments(node, context, documentsOf(step));
 }

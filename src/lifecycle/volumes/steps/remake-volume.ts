@@ -7,6 +7,7 @@ import { IchorError, messageOf } from '../../../base/errors.ts';
 import { WITHOUT_GATES } from '../../../kubernetes/gates/due-gates.ts';
 import { whyStorageWaits } from '../../../kubernetes/gates/storage.ts';
 import { changeNode, type OpenNode } from '../../core/step/change-node.ts';
+import { guardMounts, type MountArguments } from '../../core/runner/mount-guard.ts';
 import { followSequence } from '../../core/step/follow-sequence.ts';
 import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts';
 import { sendVolumeDocuments, differsIn, type VolumeDocuments } from '../volume-documents.ts';
@@ -34,7 +35,7 @@ import {
   type Obstacle,
 } from '../../core/step/step-kind.ts';
 import { admitWithVoters } from '../../core/step/admit-voters.ts';
-import { findVolume, IN_USE, refuseIfPodsUse, releaseVolume, type Release } from '../release-volume.ts';
+import { findVolume, IN_USE, releaseVolume, type Release } from '../release-volume.ts';
 import { wantedIn, whyNotAsDeclared, type VolumeArguments } from '../volume-needs.ts';
 import { judgeVolume } from './volume-ready.ts';
 import type { Traits } from '../../core/step/traits.ts';
@@ -46,6 +47,7 @@ import { shellWord } from '../../../base/shell-word.ts';
 
 export type RemakeStep = NodeStep<
   VolumeArguments &
+    MountArguments &
     Erasure & {
       /** Talos' defaults for new clusters that are omitted from this node's config, to match the other nodes. */
       without?: Texts;
@@ -71,11 +73,19 @@ export type RemakeStep = NodeStep<
 export const remakeVolume = defineStep<RemakeStep>({
   kind: 'remake-volume',
   scope: 'node',
-  reads: ['stage', 'volumes', 'config'],
+  reads: ['stage', 'volumes', 'config', 'disks', 'identity'],
   deadlineMs: 10 * 60_000,
   sendsConfig: 'volumes',
   settles: (step, { document }) => step.args.document === document,
-  traits: (step) => ({ takesVolumeDown: true, makesVolumes: true, ...traitsOfRemake(step), takesNodeDown: false }),
+  traits: (step) => ({
+    takesVolumeDown: true,
+    makesVolumes: true,
+    ...traitsOfRemake(step),
+    takesNodeDown: false,
+    ...(step.args.blockedBy === undefined && {
+      changesMounts: { releases: [step.args.volume], wipesDevice: step.args.formerType !== 'directory' },
+    }),
+  }),
   outcome,
   describe: (step) =>
     step.args.isLeft === true
@@ -203,7 +213,8 @@ async function remake(step: RemakeStep, context: StepContext, node: OpenNode): P
   // Skip the storage check once the volume is unmounted, since its own absence would fail the check.
   const why = volume.phase === 'ready' ? await whyStorageNeedsIt(context) : undefined;
   if (why !== undefined) return { kind: 'retry', why: `the cluster to tolerate losing ${id}: ${why} ${WITHOUT_GATES}` };
-  if (step.args.formerType === 'directory') await refuseIfPodsUse(node, context, id);
+  const retry = await guardMounts(step, context);
+  if (retry !== undefined) return retry;
   await releaseVolume(node, context.clock, { id, document: step.args.document, erases: deviceToErase(step, volume) });
   return { kind: 'retry', why: `the ${step.args.formerType ?? 'partition'} of ${id} on ${node.name} to be gone` };
 }

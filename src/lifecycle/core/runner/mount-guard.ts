@@ -1,0 +1,199 @@
+/**
+ * The one guard for a step that changes what lies at a mount path of a running node. Talos unmounts a volume that a pod uses, and mounts over
+ * files, without an error. The pod keeps its old mount, and finds its data gone at its next start.
+ */
+import { IchorError } from '../../../base/errors.ts';
+import { once } from '../../../base/once.ts';
+import { mountPathOf } from '../../../images/disks/volume-documents.ts';
+import { readLoad } from '../../../kubernetes/drain/load.ts';
+import { podName, type PlacedPod } from '../../../kubernetes/drain/pods.ts';
+import type { ClusterLoad } from '../../../kubernetes/drain/preview.ts';
+import { nodeIn, valueOf, type NodeFacts } from '../../../observe/facts/observation.ts';
+import type { Plan } from '../plan/plan.ts';
+import { wouldBeRefused } from '../plan/refusal.ts';
+import { openNode } from '../step/change-node.ts';
+import type { ActionOutcome, StepContext } from '../step/step-context.ts';
+import { traitsOf } from '../step/step-kind.ts';
+import type { Step, Texts } from '../step/step.ts';
+import { isBelowMountOf, nodeObjectName, pathMatcher } from '../step/volume-paths.ts';
+
+type Access = Pick<StepContext, 'kubernetes' | 'reach' | 'observation' | 'signal'>;
+
+/** What the guard adds to a planned step. */
+export type MountArguments = {
+  /** The new volumes that would cover files. */
+  covers?: Texts;
+  /** The claims and folders that lose their data. */
+  takesFrom?: Texts;
+  /** Why the step is refused now. */
+  inUse?: string;
+};
+
+interface MountUse {
+  readonly id: string;
+  readonly isCovered: boolean;
+  readonly owners: Texts;
+  /** Undefined if they are unknown. */
+  readonly users: readonly { readonly name: string; readonly isEnding: boolean }[] | undefined;
+}
+
+/** Undefined if Kubernetes does not answer. */
+type ReadLoad = () => Promise<ClusterLoad | undefined>;
+
+/** A tree with more folders than this counts as data, even without a file. */
+const MAX_FOLDERS = 50;
+
+/** Marks the steps that take data from its path. Their consents, and whether they run unattended, follow from the marks. */
+export async function withMountUse(plan: Plan, access: Access): Promise<Plan> {
+  const read = loadReader(access);
+  const mark = async (step: Step): Promise<Step> => {
+    // The step asks again before it acts, and then fails if it cannot read the node.
+    const uses = (await unlessUnread(readMountUse(step, access, read), access)) ?? [];
+    return uses.length === 0 ? step : { ...step, args: { ...step.args, ...argumentsOf(step, uses) } };
+  };
+  const steps = await Promise.all(plan.steps.map(mark));
+  const held = await Promise.all((plan.held ?? []).map(async (one) => ({ ...one, step: await mark(one.step) })));
+  const refusal = refusalUnderPods(steps);
+  const findings = refusal === undefined ? plan.findings : [...plan.findings, wouldBeRefused(refusal)];
+  return { ...plan, steps, findings, ...(held.length > 0 && { held }) };
+}
+
+/** The plan keeps such steps, so that it can be reviewed while the application still runs. */
+export function refusalUnderPods(steps: readonly Step[]): IchorError | undefined {
+  const reasons = steps.flatMap(({ args: { inUse } }) => (typeof inUse === 'string' ? inUse : []));
+  return reasons.length === 0 ? undefined : inUseError(reasons.join('; '));
+}
+
+/** Call right before the change. Throws under a pod, or over files that the plan did not show. Asks for a retry while pods terminate or are unknown. */
+export async function guardMounts(step: Step<MountArguments>, access: Access): Promise<ActionOutcome | undefined> {
+  const uses = await readMountUse(step, access, loadReader(access));
+  const { inUse, covers = [] } = argumentsOf(step, uses);
+  if (inUse !== undefined) throw inUseError(inUse);
+  const unplanned = covers.filter((id) => step.args.covers?.includes(id) !== true);
+  if (unplanned.length > 0)
+    throw new IchorError(
+      'refused',
+      `${unplanned.join(', ')} on ${step.node} would hide files that the plan did not show`,
+      {
+        hint: 'No data was lost. `ichor plan` names them.',
+      },
+    );
+  if (uses.some(({ users }) => users === undefined))
+    return { kind: 'retry', why: `the Kubernetes API, to see whether a pod uses the volumes of ${step.node}` };
+  const ending = uses.flatMap(({ users = [] }) => users.map(({ name }) => name));
+  return ending.length === 0 ? undefined : { kind: 'retry', why: `${ending.join(', ')} to end` };
+}
+
+function inUseError(message: string): IchorError {
+  return new IchorError('refused', message, {
+    hint: 'Stop the pods that use it, for example with `kubectl scale`, then run this again.',
+  });
+}
+
+function argumentsOf({ node }: Step, uses: readonly MountUse[]): MountArguments {
+  const covers = uses.flatMap(({ id, isCovered }) => (isCovered ? id : []));
+  const takesFrom = [...new Set(uses.flatMap(({ owners }) => owners))];
+  const reasons = uses.flatMap(({ id, isCovered, users = [] }) => {
+    const place = `${isCovered ? mountPathOf(id) : id} on ${node}`;
+    const names = users.flatMap(({ name, isEnding }) => (isEnding ? [] : name));
+    return names.length === 0 ? [] : `${place} is in use by ${names.join(', ')}`;
+  });
+  return {
+    ...(covers.length > 0 && { covers }),
+    ...(takesFrom.length > 0 && { takesFrom }),
+    ...(reasons.length > 0 && { inUse: reasons.join('; ') }),
+  };
+}
+
+async function readMountUse(step: Step, access: Access, read: ReadLoad): Promise<readonly MountUse[]> {
+  const { changesMounts } = traitsOf(step);
+  if (changesMounts === undefined) return [];
+  const { releases, adds = [], wipesDevice = false } = changesMounts;
+  const name = step.node ?? '';
+  const facts = nodeIn(access.observation, name)?.facts;
+  const node = nodeObjectName(name, access.observation);
+  const uses: MountUse[] = [];
+  for (const id of [...releases.filter((one) => isWorking(one, facts)), ...adds]) {
+    const isCovered = adds.includes(id);
+    if (isCovered && !(await hasFiles(name, id, access))) continue;
+    const isThere = isCovered ? isBelowMountOf(id) : pathMatcher({ volumes: [id], disks: [] }, facts);
+    const load = await read();
+    if (load !== undefined) uses.push({ id, isCovered, ...useIn(load, node, isThere) });
+    // Talos refuses to wipe a device that is open, so a wipe can do without the list of pods.
+    else if (!wipesDevice && (isCovered || (await mayHaveFiles(name, id, access))))
+      uses.push({ id, isCovered, owners: [mountPathOf(id) ?? id], users: undefined });
+  }
+  return uses;
+}
+
+/** False for a volume that has failed, or whose disk is gone. Device-mapper devices are not among the disks. */
+function isWorking(id: string, facts: NodeFacts | undefined): boolean {
+  const { phase, disk } = (facts && valueOf(facts.volumes))?.find((volume) => volume.id === id) ?? {};
+  if (phase !== 'ready') return false;
+  if (disk === undefined || /^\/dev\/(dm-|mapper\/|loop)/.test(disk)) return true;
+  return (facts && valueOf(facts.disks))?.some(({ devPath }) => devPath === disk) ?? true;
+}
+
+function useIn(
+  load: ClusterLoad,
+  node: string,
+  isThere: (path: string) => boolean,
+): Pick<MountUse, 'owners' | 'users'> {
+  // A claim that is bound to no node may have data on any.
+  const claims = [...(load.claimPaths ?? [])].flatMap(([claim, path]) =>
+    isThere(path) && (load.localClaims.get(claim) ?? node) === node ? claim : [],
+  );
+  const isUser = (pod: PlacedPod): boolean =>
+    pod.hostPaths.some(isThere) || pod.claims.some((claim) => claims.includes(`${pod.namespace}/${claim}`));
+  const pods = load.pods.filter((pod) => pod.node === node && isUser(pod));
+  const replicated = (load.replicated ?? []).flatMap(({ name, replicas }) =>
+    replicas
+      .filter((replica) => replica.node === node && isThere(replica.path))
+      .map(({ isRunning }) => ({ name: `the Longhorn volume ${name}`, isRunning, isEnding: false })),
+  );
+  return {
+    owners: [
+      ...claims,
+      ...pods.flatMap(({ hostPaths }) => hostPaths.filter(isThere)),
+      ...replicated.map(({ name }) => name),
+    ],
+    users: [
+      // A Pending pod may be running its init containers.
+      ...pods
+        .filter(({ phase }) => phase !== 'Succeeded' && phase !== 'Failed')
+        .map((pod) => ({ name: podName(pod), isEnding: pod.endsBy !== undefined })),
+      ...replicated.filter(({ isRunning }) => isRunning),
+    ],
+  };
+}
+
+async function mayHaveFiles(name: string, id: string, access: Access): Promise<boolean> {
+  return (await unlessUnread(hasFiles(name, id, access), access)) ?? true;
+}
+
+async function hasFiles(name: string, id: string, access: Access): Promise<boolean> {
+  const node = await openNode(name, access);
+  if (node === undefined) throw new IchorError('unreachable', `${name} does not answer`);
+  const folders = [mountPathOf(id) ?? []].flat();
+  for (const folder of folders) {
+    const entries = (await node.session.listFiles(folder, node.options)) ?? [];
+    if (entries.some(({ isFolder }) => !isFolder) || folders.length + entries.length > MAX_FOLDERS) return true;
+    folders.push(...entries.map(({ path }) => path));
+  }
+  return false;
+}
+
+function loadReader(access: Access): ReadLoad {
+  return once(async () => {
+    const session = access.kubernetes?.();
+    return session && unlessUnread(readLoad(session, { signal: access.signal }), access);
+  });
+}
+
+function unlessUnread<T>(reading: Promise<T>, { signal }: Access): Promise<T | undefined> {
+  return reading.catch((reason: unknown) => {
+    signal.throwIfAborted();
+    if (reason instanceof IchorError) return undefined;
+    throw reason;
+  });
+}
