@@ -84,7 +84,10 @@ export const CONSENTS: Readonly<Record<string, readonly [allows: string, shortFo
   'skip:gate/NAME': [
     "Not waiting for `longhorn`, `ceph`, `cnpg`, `tuppr`, `system-upgrade-controller` or one of the cluster file's `gates`.",
   ],
-  'skip:gates': ['Not waiting for any gate.', 'gates'],
+  'skip:gates': [
+    'Not waiting for any gate. A run that wipes disks can then erase the last replica of a volume.',
+    'gates',
+  ],
   'skip:bootstrap-check': [
     'A rebuild whose bootstrap chain could not be rendered first, or comes from an outdated checkout.',
   ],

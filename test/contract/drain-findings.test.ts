@@ -134,7 +134,7 @@ test('a volume is not wiped while storage lacks copies', async () => {
 
   const result = await changed.apply();
 
-  expect(result.message).toContain('to tolerate losing u-db: the Longhorn volume data is degraded');
+  expect(result.message).toContain('the wipe would take the last complete replica of data');
   expect([...running.simulation.faults.calls.keys()]).not.toContain('w-1 BlockDeviceWipe');
 });
 

@@ -111,7 +111,7 @@ test.each([
   expect((await said(world, operations.rebuildAll({ keep }))).lost).toHaveLength(count);
 });
 
-test('a change that wipes one node after another loses no volume, since Longhorn rebuilds in between', async () => {
+test('a change that wipes one node after another names the volume whose replicas are all on them', async () => {
   const inside = await open();
   await addVolume(inside, ['cp-1', 'w-1']);
   const smaller = FILE.replaceAll('volumes: { ', '$&EPHEMERAL: { maxSize: 30GiB }, ');
@@ -120,5 +120,8 @@ test('a change that wipes one node after another loses no volume, since Longhorn
     confirmed: [...PLANES, 'w-1'].map((name) => `erase:${name}/EPHEMERAL`),
   });
 
-  expect(await said(world, operations.apply())).toEqual({ places: [...PLANES, 'w-1'].map(place), lost: [] });
+  expect(await said(world, operations.apply())).toEqual({
+    places: [...PLANES, 'w-1'].map(place),
+    lost: [expect.stringContaining('photos')],
+  });
 });

@@ -59,6 +59,10 @@ function judgeLonghorn(nodes: readonly LonghornNode[]): ProbeAnswer {
   for (const { name, conditions, disks } of nodes) {
     const notReady = conditions.find(({ type, status }) => type === 'Ready' && status !== 'True');
     if (notReady !== undefined) return waits(`Longhorn does not use ${name}: ${notReady.message || notReady.reason}`);
+    const broken = disks
+      .flatMap((disk) => disk.conditions)
+      .find(({ type, status }) => type === 'Ready' && status !== 'True');
+    if (broken?.message) return waits(`Longhorn cannot use a disk of ${name}: "${broken.message.trim()}"`);
     const full = disks.find((disk) => !isTrue(disk.conditions, 'Schedulable'));
     if (full !== undefined) return waits(`Longhorn does not schedule volumes on ${full.path} of ${name}`);
   }

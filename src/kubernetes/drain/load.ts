@@ -8,7 +8,7 @@ import {
   type LiveObject,
 } from '../port.ts';
 import { budgetOf } from './budgets.ts';
-import { replicaPlaces, replicatedVolumes } from './longhorn.ts';
+import { longhornDisks, replicaPlaces, replicatedVolumes } from './longhorn.ts';
 import { placedPod } from './pods.ts';
 import type { ClusterLoad } from './preview.ts';
 import { quantity } from './requests.ts';
@@ -45,7 +45,8 @@ export function loadOf(
   const nodeOf = ({ label, host }: LocalClaim): string =>
     nodes.find(({ labels }) => labels[label] === host)?.name ?? host;
   const local = volumes.flatMap((volume) => localClaim(volume) ?? []);
-  const replicated = replicatedVolumes(longhorn, replicas);
+  const disks = longhornDisks(longhornNodes, replicas);
+  const replicated = replicatedVolumes(longhorn, replicas, disks);
   return {
     pods: pods.map(placedPod),
     budgets: budgets.map(budgetOf),
@@ -59,6 +60,7 @@ export function loadOf(
     })),
     localClaims: new Map(local.map((one) => [one.claim, nodeOf(one)])),
     replicated,
+    longhornDisks: disks,
     replicaPlaces: replicaPlaces(longhornNodes, replicated),
     claimPaths: claimPaths(volumes),
   };

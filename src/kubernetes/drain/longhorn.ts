@@ -1,5 +1,6 @@
 /** The replica locations of Longhorn volumes (longhorn/longhorn-manager k8s/pkg/apis/longhorn/v1beta2: Volume, Replica, Node). */
-import { map, text } from '../objects.ts';
+import type { Fields } from '../../base/record.ts';
+import { map, objects, text } from '../objects.ts';
 import type { LiveObject } from '../port.ts';
 
 /** A disk of Longhorn: a folder or device on a node. */
@@ -8,14 +9,33 @@ export interface ReplicaPlace {
   readonly path: string;
 }
 
+export interface LonghornDisk extends ReplicaPlace {
+  readonly name: string;
+  readonly namespace: string;
+  readonly uuid: string;
+  readonly spec: Fields;
+  /** Longhorn's own words, if the disk is not Ready. */
+  readonly notReady?: { readonly reason: string; readonly message: string };
+  /** The Kubernetes Node was deleted. */
+  readonly isNodeGone: boolean;
+  /** The names of its Replica objects, complete or not, and of their volumes. */
+  readonly replicas: readonly { readonly name: string; readonly volume: string }[];
+}
+
 interface Replica extends ReplicaPlace {
   /** A process of Longhorn has the replica's files open. */
   readonly isRunning?: boolean;
+  /** Its disk is not Ready, or is no longer the one that it was written to. Longhorn may still call it healthy. */
+  readonly isInDoubt?: boolean;
 }
 
 export interface ReplicatedVolume {
   /** The volume's name, with its claim if it has one. */
   readonly name: string;
+  /** The name of its object. */
+  readonly id?: string;
+  /** It is detached, and does not ask for a rebuild in that state. */
+  readonly isIdle?: boolean;
   /** The replicas that hold a complete copy. */
   readonly replicas: readonly Replica[];
 }
@@ -23,6 +43,7 @@ export interface ReplicatedVolume {
 export function replicatedVolumes(
   volumes: readonly LiveObject[],
   replicas: readonly LiveObject[],
+  disks: readonly LonghornDisk[],
 ): readonly ReplicatedVolume[] {
   // A replica that is still rebuilding has no `healthyAt`.
   const complete = replicas
@@ -34,14 +55,77 @@ export function replicatedVolumes(
     const claim = text(user, 'pvcName') ?? '';
     return {
       name: claim === '' ? name : `${name} (claim ${text(user, 'namespace') ?? ''}/${claim})`,
+      id: name,
+      isIdle:
+        text(map(volume, 'status'), 'state') !== 'attached' &&
+        text(map(volume, 'spec'), 'offlineRebuilding') !== 'enabled',
       replicas: complete
         .filter((spec) => text(spec, 'volumeName') === name)
         .map((spec) => ({
           node: text(spec, 'nodeID') ?? '',
           path: text(spec, 'diskPath') ?? '',
           isRunning: spec['desireState'] === 'running',
+          isInDoubt: isInDoubt(spec, disks),
         })),
     };
+  });
+}
+
+function isInDoubt(replica: Fields, disks: readonly LonghornDisk[]): boolean {
+  const disk = disks.find((one) => liesOn(replica, one));
+  return disk === undefined ? Boolean(replica['diskID']) : disk.notReady !== undefined || disk.isNodeGone;
+}
+
+function liesOn(replica: Fields, { node, path, uuid }: Pick<LonghornDisk, 'node' | 'path' | 'uuid'>): boolean {
+  if (replica['nodeID'] !== node) return false;
+  return replica['diskID'] ? replica['diskID'] === uuid : withoutSlash(text(replica, 'diskPath') ?? '') === path;
+}
+
+function withoutSlash(path: string): string {
+  return path.replace(/\/+$/, '');
+}
+
+/** `nodes` are Longhorn's own Node objects. */
+export function longhornDisks(nodes: readonly LiveObject[], replicas: readonly LiveObject[]): readonly LonghornDisk[] {
+  return nodes.flatMap((object) => {
+    const { name: node, namespace = 'longhorn-system' } = object.metadata;
+    const [specs, status] = [map(map(object, 'spec'), 'disks'), map(object, 'status')];
+    const isNodeGone = whyNotReady(status)?.reason === 'KubernetesNodeGone';
+    return Object.keys(specs).map((name) => {
+      const [spec, own] = [map(specs, name), map(map(status, 'diskStatus'), name)];
+      const place = { node, path: withoutSlash(text(spec, 'path') ?? ''), uuid: text(own, 'diskUUID') ?? '' };
+      const notReady = whyNotReady(own);
+      const held = replicas
+        .filter((replica) => liesOn(map(replica, 'spec'), place))
+        .map((replica) => ({ name: replica.metadata.name, volume: text(map(replica, 'spec'), 'volumeName') ?? '' }));
+      return { ...place, name, namespace, spec, isNodeGone, replicas: held, ...(notReady && { notReady }) };
+    });
+  });
+}
+
+function whyNotReady(status: Fields): LonghornDisk['notReady'] {
+  const ready = objects(status['conditions']).find(({ type }) => type === 'Ready') ?? {};
+  if (ready['status'] === 'True') return undefined;
+  const reason = text(ready, 'reason') ?? '';
+  return { reason, message: text(ready, 'message')?.trim() || reason || 'it has no status yet' };
+}
+
+/** The disk itself is wiped or unreadable. One that is not Ready only because of its node may hold sound data. */
+export function isBroken({ notReady }: LonghornDisk): boolean {
+  return notReady?.reason === 'DiskFilesystemChanged' || notReady?.reason === 'NoDiskInfo';
+}
+
+type IsAt = (place: ReplicaPlace) => boolean;
+
+/** The volumes that lose a replica, and keep none on a Ready disk. Earlier wipes have taken those that are `gone`. */
+export function losingLastReplica(
+  volumes: readonly ReplicatedVolume[],
+  isLost: IsAt,
+  gone: readonly IsAt[] = [],
+): readonly ReplicatedVolume[] {
+  return volumes.filter(({ replicas }) => {
+    const left = replicas.filter((replica) => !gone.some((isGone) => isGone(replica)));
+    return left.some(isLost) && left.every((replica) => isLost(replica) || replica.isInDoubt === true);
   });
 }
 
@@ -58,7 +142,7 @@ export function replicaPlaces(
       .map((disk) => ({ node: node.metadata.name, path: text(disk, 'path') ?? '' }));
   });
   const places = [...open, ...volumes.flatMap(({ replicas }) => replicas)]
-    .map(({ node, path }) => ({ node, path: path.replace(/\/+$/, '') }))
+    .map(({ node, path }) => ({ node, path: withoutSlash(path) }))
     .filter(({ path }) => path !== '');
   return [...new Map(places.map((place) => [`${place.node} ${place.path}`, place])).values()];
 }

@@ -1,7 +1,7 @@
 /** Predicts the effects and problems of draining a node from the current cluster state. Pure. */
 import { plural } from '../../base/plural.ts';
 import { budgetName, budgetSelectsPod, budgetApplies, type Budget } from './budgets.ts';
-import type { ReplicaPlace, ReplicatedVolume } from './longhorn.ts';
+import type { LonghornDisk, ReplicaPlace, ReplicatedVolume } from './longhorn.ts';
 import { holdsForGood, operatorOf, type BudgetOperator } from './operator-budgets.ts';
 import { needsEviction, podName, stopsWithNode, type PlacedPod } from './pods.ts';
 import type { Requests } from './requests.ts';
@@ -16,6 +16,7 @@ export interface ClusterLoad {
   /** Maps `namespace/claim` to the local volume's directory, if known. */
   readonly claimPaths?: ReadonlyMap<string, string>;
   readonly replicated?: readonly ReplicatedVolume[];
+  readonly longhornDisks?: readonly LonghornDisk[];
   readonly replicaPlaces?: readonly ReplicaPlace[];
 }
 

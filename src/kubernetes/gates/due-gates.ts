@@ -4,8 +4,6 @@ import { RECORDS } from '../records.ts';
 
 export const GATES_DUE = RECORDS.gatesDue.name;
 export const COMMANDS_DUE = RECORDS.commandsDue.name;
-/** Appended to the message of a gate that has not passed, to say how to skip the wait. */
-export const WITHOUT_GATES = '(`--confirm skip:gates` does not wait for that)';
 
 const nodeAddress = (name: string) => ({ apiVersion: 'v1', plural: 'nodes', name });
 

@@ -4,6 +4,7 @@
  */
 import { map, number, objects as records, text } from '../objects.ts';
 import type { KubernetesCallOptions, LiveObject, ObjectServer } from '../port.ts';
+import { readLonghorn, whyDiskNotReady } from './longhorn-disks.ts';
 
 interface StorageGate {
   readonly name: string;
@@ -28,7 +29,10 @@ export async function whyStorageWaits(
   const lists = await Promise.all(gates.map(({ apiVersion, plural }) => server.list({ apiVersion, plural }, options)));
   const reasons = lists.flatMap((found, index) => found.flatMap((object) => gates[index]?.judge(object) ?? []));
   const more = reasons.length > 3 ? ` and ${reasons.length - 3} more` : '';
-  return reasons.length === 0 ? undefined : `${reasons.slice(0, 3).join('; ')}${more}`;
+  if (reasons.length === 0) return undefined;
+  const volumes = lists[gates.findIndex(({ name }) => name === 'longhorn')] ?? [];
+  const disk = volumes.some(judgeLonghorn) ? whyDiskNotReady(await readLonghorn(server, options)) : undefined;
+  return `${reasons.slice(0, 3).join('; ')}${more}${disk === undefined ? '' : `; ${disk.why}`}`;
 }
 
 /** The Longhorn volume's problem, if any. The robustness `unknown` is normal for an unused volume, which is detached. */

@@ -5,7 +5,7 @@ import type { Draft } from '../core/step/draft.ts';
 import { traitsOf } from '../core/step/step-kind.ts';
 import type { Step } from '../core/step/step.ts';
 import { volumeReady } from './steps/volume-ready.ts';
-import { ancestorsOf } from '../core/plan/disruption-order.ts';
+import { withOrder } from '../core/plan/disruption-order.ts';
 
 /** Orders volume steps around a node's reboot: new volumes before it, and stuck volumes after it, since the reboot may fix them. */
 export function volumesAroundReboots({ steps, input }: Draft): readonly Step[] {
@@ -38,11 +38,4 @@ export function volumesBeforeAddons({ steps, input }: Draft): readonly Step[] {
     });
     return { ...step, waitsFor: [...step.waitsFor, ...needed.map(({ id }) => id)] };
   });
-}
-
-/** Makes `second` wait for `first`, unless the two are already ordered either way. */
-function withOrder(steps: readonly Step[], first: string, second: string): readonly Step[] {
-  const ancestors = ancestorsOf(steps);
-  if (ancestors.get(first)?.has(second) === true || ancestors.get(second)?.has(first) === true) return steps;
-  return steps.map((step) => (step.id === second ? { ...step, waitsFor: [...step.waitsFor, first] } : step));
 }

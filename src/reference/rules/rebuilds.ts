@@ -62,10 +62,16 @@ export const REBUILD_RULES = {
     'The Secrets under `keep` are saved before the cluster is destroyed.',
     'Keep the file with the saved Secrets.',
   ],
+  'replicas-not-rebuilt': [
+    'warning',
+    'The run erases replicas of detached Longhorn volumes, which Longhorn by default rebuilds only once they are attached.',
+    'Start their applications, or set `offlineRebuilding` on the volumes.',
+    'in-plan',
+  ],
   'replicas-wiped': [
     'notice',
     'The run erases a folder or device in which Longhorn keeps replicas.',
-    'Check that each volume has a replica elsewhere, or a backup.',
+    'Check that each volume has a replica elsewhere, or a backup. Afterwards, register the disk in Longhorn again.',
   ],
   'ceph-disk-left': [
     'warning',

@@ -16,7 +16,7 @@ import { answerDiscovery, parseObjectPath, type ObjectKind, type ObjectPath } fr
 import { nodeMetrics } from './devices.ts';
 import { pageOf } from './list-pages.ts';
 import { jobObjects } from './jobs.ts';
-import { longhornNodes, storageClasses } from './longhorn.ts';
+import { longhornNodeRefusal, longhornNodes, reconcileLonghorn, storageClasses } from './longhorn.ts';
 import { storedObjects } from './manifests.ts';
 import { budgetObjects, deletePod, evictionRefusal } from './evictions.ts';
 import { answerKubeletRequest } from './pod-logs.ts';
@@ -74,13 +74,25 @@ export function answerKubernetes(simulation: Simulation, machine: string, reques
   if (url.pathname.endsWith('/subjectaccessreviews')) return json(201, { status: { allowed: true } });
   if (!acceptsWrites(cluster.etcd) && needsEtcdSpace(request.method, url))
     return status(500, '', 'etcdserver: mvcc: database space exceeded');
-  if (/\/(pods|deployments|statefulsets|poddisruptionbudgets|endpointslices)\b/.test(url.pathname)) {
-    const snapshot = currentClusterView(simulation, machine);
-    if (snapshot !== undefined) reconcilePods(simulation, machine, snapshot);
-  }
+  runControllers(simulation, machine, url.pathname);
   const snapshot = currentClusterView(simulation, machine);
   if (snapshot === undefined) return status(503, 'ServiceUnavailable', 'the server is starting');
-  return request.method === 'GET' ? answerRead(snapshot, url) : answerWrite(simulation, machine, request, url);
+  if (request.method === 'GET') return answerRead(snapshot, url);
+  return webhookRefusal(snapshot, request, url) ?? answerWrite(simulation, machine, request, url);
+}
+
+/** A controller runs only when a request concerns its objects. */
+function runControllers(simulation: Simulation, machine: string, path: string): void {
+  const isOfPods = /\/(pods|deployments|statefulsets|poddisruptionbudgets|endpointslices)\b/.test(path);
+  if (!isOfPods && !path.startsWith('/apis/longhorn.io/')) return;
+  const snapshot = currentClusterView(simulation, machine);
+  if (snapshot !== undefined) (isOfPods ? reconcilePods : reconcileLonghorn)(simulation, machine, snapshot);
+}
+
+function webhookRefusal(snapshot: ClusterSnapshot, { method, body = '' }: ApiRequest, url: URL): ApiReply | undefined {
+  const name = /^\/apis\/longhorn\.io\/.*\/nodes\/([^/]+)$/.exec(url.pathname)?.[1];
+  const why = name && longhornNodeRefusal(snapshot, name, method === 'DELETE' ? undefined : parseBody(body));
+  return why ? status(422, 'Invalid', why) : undefined;
 }
 
 /** Whether etcd's NOSPACE alarm blocks the request. Reads and deletes still work, except that deleting a pod starts with a write. */
@@ -260,7 +272,7 @@ function answerWrite(simulation: Simulation, machine: string, request: ApiReques
   if (pathname.startsWith(`/apis/${HELM_COMMANDS.apiVersion}/`)) return answerHelm(simulation, machine, body);
   const path = parseObjectPath(pathname.replace(/\/status$/, ''), kinds);
   if (path === undefined) return status(404, 'NotFound', 'the server could not find the requested resource');
-  if (path.kind.kind === 'Node') return writeNode(simulation, machine, request, url);
+  if (path.kind.kind === 'Node' && path.kind.apiVersion === 'v1') return writeNode(simulation, machine, request, url);
   const conflict = checkPreconditions(simulation, machine, { method, path, body });
   if (conflict !== undefined) return conflict;
   if (method === 'DELETE' && path.kind.kind === 'Pod') {

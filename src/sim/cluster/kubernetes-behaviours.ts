@@ -201,4 +201,11 @@ export const KUBERNETES_BEHAVIOURS: readonly Behaviour[] = [
     mark: 'assumed',
     source: 'a simplification of the simulator',
   },
+  {
+    name: 'longhorn-memory',
+    what: 'Longhorn keeps a wiped disk not Ready until it is removed, keeps its Node after the Kubernetes Node is deleted, and rebuilds no detached volume by default.',
+    mark: 'read in source',
+    source:
+      'longhorn/longhorn-manager v1.12.0 controller/node_controller.go, controller/volume_controller.go, webhook/resources/node/validator.go',
+  },
 ];

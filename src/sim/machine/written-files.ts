@@ -25,7 +25,7 @@ export function visibleFiles(machine: Machine): readonly string[] {
 }
 
 /** The UUID of the partition whose mount point is the path's nearest ancestor. Only /var is writable. */
-function backingPartition(machine: Machine, path: string): string | undefined {
+export function backingPartition(machine: Machine, path: string): string | undefined {
   const [nearest] = volumeViews(machine)
     .filter(({ phase, target }) => phase === 'ready' && target !== undefined && path.startsWith(`${target}/`))
     .toSorted((left, right) => (right.target ?? '').length - (left.target ?? '').length);

@@ -1,7 +1,7 @@
 /** Does all that can fail while flannel still runs: the gates, the new CNI's chart, and its images. Then records that the migration has begun. */
 import { roughDuration } from '../../../base/duration.ts';
 import { noteMigration, type CniInstaller } from '../../../kubernetes/flannel.ts';
-import { WITHOUT_GATES } from '../../../kubernetes/gates/due-gates.ts';
+import { withSkipOffer } from '../../core/step/wipes.ts';
 import { whyStorageWaits } from '../../../kubernetes/gates/storage.ts';
 import { hasOtherNodes } from '../../../observe/facts/kubernetes-nodes.ts';
 import { readCniImages } from '../../add-ons/index.ts';
@@ -44,7 +44,7 @@ async function run({ args }: BeginStep, context: StepContext): Promise<ActionOut
   const { cluster, signal, report } = context;
   const session = requireKubernetes(context);
   const closed = await whyGatesWait(args.reboots[0], context);
-  if (closed !== undefined) return { kind: 'retry', why: `the gates: ${closed} ${WITHOUT_GATES}` };
+  if (closed !== undefined) return { kind: 'retry', why: withSkipOffer(`the gates: ${closed}`, context) };
   for (const image of args.installer === 'ichor' ? await readCniImages(context, session) : []) {
     report(`all nodes pull ${image}`);
     const pulls = cluster.nodes.map(({ name }) =>

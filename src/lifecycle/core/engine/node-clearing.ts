@@ -13,7 +13,7 @@ import {
   describeRegression,
   type WorkloadSnapshot,
 } from '../../../kubernetes/gates/as-before.ts';
-import { noteGates, WITHOUT_GATES } from '../../../kubernetes/gates/due-gates.ts';
+import { noteGates } from '../../../kubernetes/gates/due-gates.ts';
 import { whyStorageWaits } from '../../../kubernetes/gates/storage.ts';
 import type { ObjectServer } from '../../../kubernetes/port.ts';
 import { hasNodeForPodsOf, hasOtherNodes, registeredNode } from '../../../observe/facts/kubernetes-nodes.ts';
@@ -25,10 +25,14 @@ import {
   type ObservedVolume,
 } from '../../../observe/facts/observation.ts';
 import { SKIP_GATES, skippedGates } from '../consent/consent.ts';
+import type { Step } from '../step/step.ts';
 import type { Traits } from '../step/traits.ts';
+import { isWipe, storageSkippedBefore, withSkipOffer } from '../step/wipes.ts';
 import type { BudgetHolds } from './budget-holds.ts';
 import type { DisruptionLog } from './disrupted-nodes.ts';
 import type { Engine } from './engine.ts';
+import { createWait, RECOVERY_WAIT, type Wait } from './step-wait.ts';
+import { WipeGate } from './wipe-gate.ts';
 import { NodeCommands } from './node-commands.ts';
 import { DETACH_TIMEOUT_MS, readVolumeUse, releaseVolumes } from '../../../kubernetes/drain/network-volumes.ts';
 import type { Report } from '../../../base/report.ts';
@@ -38,6 +42,9 @@ import { removeEndedReplicas, runningReplicas } from '../../../kubernetes/drain/
 export interface ClearingDeps extends Pick<Engine, 'clock' | 'tools' | 'observer' | 'lease'> {
   /** Name of the node in the file. */
   readonly node: string;
+  readonly step: Step;
+  /** The round's steps that have no outcome yet. */
+  readonly open: ReadonlySet<Step>;
   readonly budgets: BudgetHolds;
   readonly disruptions: DisruptionLog;
   readonly report: Report;
@@ -50,6 +57,7 @@ const PAUSE_MS = 1_000;
 const MAX_GRACE_MS = 5 * 60_000;
 
 export class NodeClearing {
+  readonly wipeGate: WipeGate;
   readonly #deps: ClearingDeps;
   readonly #commands: NodeCommands;
   /** The name of the Node that this step has cordoned. */
@@ -71,6 +79,11 @@ export class NodeClearing {
   constructor(deps: ClearingDeps) {
     this.#deps = deps;
     this.#commands = new NodeCommands(deps);
+    this.wipeGate = new WipeGate(deps);
+  }
+
+  get precedesWipe(): boolean {
+    return [...this.#deps.open].some(isWipe);
   }
 
   /** Returns a reason not to disrupt the node yet, if any. Otherwise records the cluster's state for later comparison. */
@@ -88,7 +101,7 @@ export class NodeClearing {
         await uncordonNode(session.objects, registered.name, { signal });
         tools.expireNodes?.();
       }
-      if (why !== undefined) return `the cluster to tolerate losing ${node}: ${why} ${WITHOUT_GATES}`;
+      if (why !== undefined) return withSkipOffer(`the cluster to tolerate losing ${node}: ${why}`, this);
       if (this.#workloadsBefore === undefined) this.#wasCordoned = isCordonedByOwner(registered);
       this.#workloadsBefore ??= await readWorkloadSnapshot(session, { node: registered.name, signal });
       this.#volumes ??= await this.#readVolumes(signal);
@@ -99,8 +112,20 @@ export class NodeClearing {
     }
   }
 
+  /** Call once the step is done. Uncordons the node, and returns a wait until the cluster has recovered. */
+  async finish(observation: Observation, isOff: boolean, signal: AbortSignal): Promise<Wait | undefined> {
+    const left = await this.#restore(isOff, signal);
+    if (left !== undefined) return createWait(left);
+    const regression = isOff ? undefined : await this.#whyNotRecovered(observation, signal);
+    if (regression !== undefined)
+      return this.wipeGate.explain({ ...RECOVERY_WAIT, what: `the cluster to recover: ${regression}` }, signal);
+    const disk = await this.wipeGate.whyNotBack(observation, signal);
+    if (disk === undefined) await this.#endGates(signal);
+    return disk;
+  }
+
   /** Names something that was healthy before the disruption and has not recovered yet. */
-  async whyNotRecovered(observation: Observation, signal: AbortSignal): Promise<string | undefined> {
+  async #whyNotRecovered(observation: Observation, signal: AbortSignal): Promise<string | undefined> {
     const { node, tools } = this.#deps;
     const [registered, session] = [registeredNode(node, observation), tools.kubernetes?.()];
     if (this.#workloadsBefore === undefined || registered === undefined || session === undefined) return undefined;
@@ -116,7 +141,7 @@ export class NodeClearing {
       const open = regression ?? (await this.#commands.finish(registered.name, signal));
       if (open !== undefined) return open;
       const why = await this.#whyGatesWait(session.objects, observation, 'after', signal);
-      if (why !== undefined) return `${why} ${WITHOUT_GATES}`;
+      if (why !== undefined) return withSkipOffer(why, this);
       // Leftover pods are harmless, so a failure to delete them does not hold the run.
       if (this.#undrainedPods.length > 0)
         await removeEndedReplicas(session.objects, registered.name, this.#undrainedPods, { signal }).catch(() =>
@@ -141,13 +166,14 @@ export class NodeClearing {
     const skips = skippedGates(tools.confirmed);
     // Storage cannot recover on a cordoned node, so skip the check. It runs again before the next disruption.
     const asksStorage = hasOtherNodes(observation) && !(when === 'after' && this.#wasCordoned);
-    const storage = asksStorage ? await whyStorageWaits(objects, { skips, signal }) : undefined;
+    const skipsStorage = when === 'before' ? storageSkippedBefore(this.#deps.step, tools.confirmed) : skips;
+    const storage = asksStorage ? await whyStorageWaits(objects, { skips: skipsStorage, signal }) : undefined;
     if (storage !== undefined) return `${storage}${cordonsText(observation)}`;
     return tools.confirmed.has(SKIP_GATES) ? undefined : tools.gates?.({ node, when, skips }, signal);
   }
 
   /** Clears the Node's gate marker once the gates pass or the node stays down. If that fails, the next run checks the gates again. */
-  async endGates(signal: AbortSignal): Promise<void> {
+  async #endGates(signal: AbortSignal): Promise<void> {
     const objects = this.#objects();
     if (this.#gatesDueOn === undefined || objects === undefined) return;
     await noteGates(objects, this.#gatesDueOn, 'passed', { signal }).catch(() => signal.throwIfAborted());
@@ -230,7 +256,7 @@ export class NodeClearing {
   }
 
   /** Uncordons the node and restores the budgets. Returns a wait reason if that fails. */
-  async restore(isOff: boolean, signal: AbortSignal): Promise<string | undefined> {
+  async #restore(isOff: boolean, signal: AbortSignal): Promise<string | undefined> {
     const name = this.#cordonedNode;
     if (name === undefined) return undefined;
     if (isOff && this.#isCordonedUntilBoot && this.#mayBeDown) return undefined;
@@ -260,7 +286,7 @@ export class NodeClearing {
     const deadline = withDeadline(clock, UNCORDON_RETRY_MS);
     const { signal } = deadline;
     try {
-      while ((await this.restore(isOff, signal)) !== undefined) {
+      while ((await this.#restore(isOff, signal)) !== undefined) {
         await sleep(clock, PAUSE_MS, signal);
         // Find another API server: the last one may have been on the disrupted node.
         await observer.observe({ nodes: [], facts: [], kubernetes: true }, signal);

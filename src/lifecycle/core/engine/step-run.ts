@@ -16,7 +16,7 @@ import type { ReleaseSlot, Limiter } from '../../../observe/discovery/concurrenc
 import { monotonicTime, nodeIn, type Observation } from '../../../observe/facts/observation.ts';
 import { namesInScope, pauseMs, observeRequestFor } from './step-polling.ts';
 import { StepReport } from './step-report.ts';
-import { createWait, RECOVERY_WAIT, turnWait, type Wait } from './step-wait.ts';
+import { createWait, turnWait, type Wait } from './step-wait.ts';
 import { deadEndError, WaitCauses, type RoundState, type WaitCause } from './wait-cause.ts';
 import { waitForChange } from './wait-for-change.ts';
 import type { Step } from '../step/step.ts';
@@ -97,9 +97,9 @@ export class StepRun {
     const lookBackMs = milestone === 'answers' || preparesPlan === true ? EARLIER_BOOT_MS : 0;
     this.#bootAnswer = deps.engine.tools.bootServers?.follow(deps.step.node ?? '', lookBackMs);
     const report = (message: string, kind?: 'notice'): void => this.#report.progress(message, kind);
-    const { engine, budgets, disruptions, step } = deps;
+    const { engine, step } = deps;
     this.#whileWaiting = deps.kind.whileWaiting?.(step, engine.tools, report);
-    this.#clearing = new NodeClearing({ ...engine, budgets, disruptions, node: step.node ?? '', report });
+    this.#clearing = new NodeClearing({ ...engine, ...deps, node: step.node ?? '', report });
   }
 
   async run(signal: AbortSignal): Promise<StepOutcome> {
@@ -214,20 +214,10 @@ export class StepRun {
     if (unsteady !== undefined) return { kind: 'wait', wait: createWait(unsteady) };
     switch (judgement.kind) {
       case 'done': {
-        const isAway = this.#isAway();
-        const left = await this.#clearing.restore(isAway, signal);
-        if (left !== undefined) return { kind: 'wait', wait: createWait(left) };
-        const regression = isAway ? undefined : await this.#clearing.whyNotRecovered(observation, signal);
-        if (regression !== undefined)
-          return { kind: 'wait', wait: { ...RECOVERY_WAIT, what: `the cluster to recover: ${regression}` } };
-        await this.#clearing.endGates(signal);
-        return {
-          kind: 'end',
-          outcome: this.#report.finish(
-            this.#evidence ?? judgement.evidence,
-            monotonic(this.#deps.engine.clock) - this.#startedAt,
-          ),
-        };
+        const wait = await this.#clearing.finish(observation, this.#isAway(), signal);
+        if (wait !== undefined) return { kind: 'wait', wait };
+        const tookMs = monotonic(engine.clock) - this.#startedAt;
+        return { kind: 'end', outcome: this.#report.finish(this.#evidence ?? judgement.evidence, tookMs) };
       }
       case 'replan':
         return this.#deferToNextPlan(judgement.why);
@@ -281,6 +271,8 @@ export class StepRun {
     const { step, disruptions, joining } = this.#deps;
     const admission = action.admit?.(step, observation, this.#acceptedCalls);
     if (admission?.kind === 'wait') return { kind: 'wait', wait: createWait(admission.waitingFor, admission.hint) };
+    const unsafe = await this.#clearing.wipeGate.whyNotYet(observation, signal);
+    if (unsafe !== undefined) return { kind: 'wait', wait: unsafe };
     const clearance = await this.#observePeers(observation, signal);
     const failed = disruptions.failed ?? joining.failed;
     if (failed !== undefined && countsTowardDisruptionLimit(step, observation)) {
@@ -327,6 +319,8 @@ export class StepRun {
     await whenEmpty?.();
     const after = this.#clearing.hasCordoned || whenEmpty !== undefined ? await whyNotNow() : undefined;
     if (after !== undefined) return { kind: 'retry', why: after };
+    const unsafe = await this.#clearing.wipeGate.whyNotYet(observation, signal);
+    if (unsafe !== undefined) return { kind: 'retry', why: unsafe.what };
     await this.#clearing.markPossiblyDown(traitsOf(this.#deps.step), signal);
     return { kind: 'cleared', isDrained };
   }
@@ -374,6 +368,7 @@ export class StepRun {
       ...engine.tools,
       signal,
       observation,
+      precedesWipe: this.#clearing.precedesWipe,
       prefetched: this.#deps.prefetched,
       report: (message: string, kind?: 'notice') => this.#report.progress(message, kind),
       clearNode: (whenEmpty?: () => Promise<void>) => this.#clearNode(observation, signal, whenEmpty),

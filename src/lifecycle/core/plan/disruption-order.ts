@@ -195,3 +195,10 @@ function sortTopologically(steps: readonly Step[]): readonly Step[] {
   }
   return sorted;
 }
+
+/** Makes `second` wait for `first`, unless the two are already ordered either way. */
+export function withOrder(steps: readonly Step[], first: string, second: string): readonly Step[] {
+  const ancestors = ancestorsOf(steps);
+  if (ancestors.get(first)?.has(second) === true || ancestors.get(second)?.has(first) === true) return steps;
+  return steps.map((step) => (step.id === second ? { ...step, waitsFor: [...step.waitsFor, first] } : step));
+}

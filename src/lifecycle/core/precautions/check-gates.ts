@@ -1,6 +1,6 @@
 /** Runs the checks under `gates` once, before a whole cluster is wiped. For a single node, the engine runs them right before the drain. */
 import { IchorError } from '../../../base/errors.ts';
-import { confirmText, SKIP_GATES, skippedGates } from '../consent/consent.ts';
+import { skippedGates } from '../consent/consent.ts';
 import { definePrecaution } from './precaution.ts';
 import type { ClusterStep } from '../step/step.ts';
 
@@ -14,7 +14,7 @@ export const checkGates = definePrecaution<ClusterStep<{ first: string }>>({
     const why = await gates({ node: args.first, when: 'before', skips: skippedGates(confirmed) }, signal);
     if (why === undefined) return 'the gates pass';
     throw new IchorError('refused', `a gate in the cluster file does not pass: ${why}`, {
-      hint: `Nothing was wiped. To go on without the gates, add ${confirmText([SKIP_GATES])}.`,
+      hint: 'Nothing was wiped. Repair what the gate checks, or remove it from the file, and run this again.',
     });
   },
 });

@@ -1,5 +1,5 @@
 /** Runs the overdue gate commands and checks for a node that an interrupted run disrupted. */
-import { GATES_DUE, noteGates, WITHOUT_GATES } from '../../../kubernetes/gates/due-gates.ts';
+import { GATES_DUE, noteGates } from '../../../kubernetes/gates/due-gates.ts';
 import { runAfter } from '../step/gate-commands.ts';
 import type { ActionOutcome, StepContext } from '../step/step-context.ts';
 import { registeredNode } from '../../../observe/facts/kubernetes-nodes.ts';
@@ -7,6 +7,7 @@ import { nodeIn } from '../../../observe/facts/observation.ts';
 import { factDigests, plannedStepIds, type Draft } from '../step/draft.ts';
 import { defineStep, done, due, pending } from '../step/step-kind.ts';
 import type { NodeStep } from '../step/step.ts';
+import { withSkipOffer } from '../step/wipes.ts';
 import { SKIP_GATES, skippedGates } from '../consent/consent.ts';
 
 export const passGates = defineStep<NodeStep>({
@@ -54,7 +55,7 @@ async function run({ node }: NodeStep, context: StepContext): Promise<ActionOutc
   const why = confirmed.has(SKIP_GATES)
     ? undefined
     : await gates?.({ node, when: 'after', skips: skippedGates(confirmed) }, signal);
-  if (why !== undefined) return { kind: 'retry', why: `the gates to pass: ${why} ${WITHOUT_GATES}` };
+  if (why !== undefined) return { kind: 'retry', why: withSkipOffer(`the gates to pass: ${why}`, context) };
   if (confirmed.has(SKIP_GATES))
     context.report(`the pending gates for ${node} are skipped because of \`--confirm skip:gates\``);
   await noteGates(objects, registered.name, 'passed', { signal });

@@ -18,11 +18,10 @@ const PARENTS = ['/var', '/var/lib', '/var/mnt', '/opt'];
 
 export async function wipedDataWithoutApi(
   { wiping: steps, unmounting }: { readonly wiping: readonly Step[]; readonly unmounting: readonly Unmounting[] },
+  load: ClusterLoad | undefined,
   observation: Observation,
   access: Access,
 ): Promise<readonly Finding[]> {
-  if (steps.length + unmounting.length === 0) return [];
-  const load = await readStoredLoad(observation, access);
   if (load !== undefined)
     return [
       ...steps.flatMap((step, index) => wipedClaimFindings(step, load, observation, steps.slice(0, index))),

@@ -25,7 +25,7 @@ import {
 import { isHostnameChange } from '../../../observe/machine-config/same-network.ts';
 import { byRule } from '../../../reference/rules/rules.ts';
 import type { Finding } from '../../../spec/finding.ts';
-import { skippedGates, type Confirmed } from '../consent/consent.ts';
+import type { Confirmed } from '../consent/consent.ts';
 import { confirmedBudgets } from '../engine/budget-holds.ts';
 import { isDisruption } from '../plan/invariants.ts';
 import type { Plan } from '../plan/plan.ts';
@@ -33,8 +33,9 @@ import { uncordon } from '../precautions/uncordon.ts';
 import type { StepTools } from '../step/step-context.ts';
 import { sends, traitsOf } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
+import { isWipe, storageSkippedBefore } from '../step/wipes.ts';
 import { readAddonWorkloads } from './addon-workloads.ts';
-import { wipedDataWithoutApi } from './data-without-api.ts';
+import { readStoredLoad, wipedDataWithoutApi } from './data-without-api.ts';
 import {
   lostDataFindings,
   overwrittenClaimFindings,
@@ -42,6 +43,7 @@ import {
   unmountedDataFindings,
   unmountingsIn,
 } from './lost-claims.ts';
+import { withReplicaWipes } from './replica-wipes.ts';
 
 const WITHOUT_API: Finding = {
   severity: 'warning',
@@ -49,24 +51,28 @@ const WITHOUT_API: Finding = {
   message: 'the Kubernetes API does not answer: no pod is evicted',
 };
 
+interface Planned {
+  readonly observation: Observation;
+  readonly plan: Plan;
+  readonly converges: boolean;
+}
+
 /** Returns the plan unchanged if it disrupts no node, and wipes or unmounts nothing. */
 export async function withDrainFindings(
   tools: Pick<StepTools, 'kubernetes' | 'confirmed' | 'reach' | 'gateCommands'>,
-  { observation, plan }: { readonly observation: Observation; readonly plan: Plan },
+  planned: Planned,
   signal: AbortSignal,
 ): Promise<Plan> {
+  const { observation, plan } = planned;
   const nodes = [
     ...new Set(plan.steps.filter((step) => isDrained(step, observation)).flatMap(({ node }) => node ?? [])),
   ];
-  const wiping = plan.steps.filter((step) => traitsOf(step).wipes !== undefined || traitsOf(step).erasesEphemeral);
+  const wiping = plan.steps.filter(isWipe);
   const deleting = plan.steps.filter((step) => traitsOf(step).deletesNode !== undefined);
   const unmounting = unmountingsIn(plan);
   const session = tools.kubernetes?.();
   if (nodes.length + wiping.length + deleting.length + unmounting.length === 0) return plan;
-  const withoutApi = async (why: readonly Finding[]): Promise<Plan> => {
-    const wiped = await wipedDataWithoutApi({ wiping, unmounting }, observation, { reach: tools.reach, signal });
-    return { ...plan, findings: [...plan.findings, ...why, ...wiped] };
-  };
+  const withoutApi = (why: readonly Finding[]): Promise<Plan> => withStoredData(tools, planned, why, signal);
   if (session === undefined) return withoutApi(wiping.some((step) => traitsOf(step).resetsNode) ? [WITHOUT_API] : []);
   let load: ClusterLoad;
   try {
@@ -90,22 +96,41 @@ export async function withDrainFindings(
     const previewOptions = { without, isForGood: isDeleted(name), renamedTo, addonWorkloads };
     return nodeDrainFindings(name, node, { ...uncordoned, previewOptions }, certainDrains(name, plan, tools));
   });
-  const takesDown = nodes.length > 0 || wiping.some((step) => traitsOf(step).takesVolumeDown);
-  const isGated = takesDown && hasOtherNodes(observation);
-  const storage = isGated ? await storageFindings(session.objects, tools.confirmed, signal) : [];
+  const marked = withReplicaWipes(plan, { ...planned, load, confirmed: tools.confirmed });
+  const storage = await storageFindings(session.objects, { ...marked, observation }, tools.confirmed, signal);
   return {
-    ...plan,
-    steps: plan.steps.map((step) => markIfUndrained(step, uncordoned.observation)),
+    ...marked,
+    steps: marked.steps.map((step) => markIfUndrained(step, uncordoned.observation)),
     findings: [
-      ...plan.findings,
+      ...marked.findings,
       ...unknownBudgets(without, load),
       ...(nodes.length === 0 ? [] : restoredBudgetFindings(observation, without)),
       ...storage,
       ...findings,
-      ...lostDataFindings({ wiping, deleting }, load, observation),
+      ...lostDataFindings({ wiping: marked.steps.filter(isWipe), deleting }, load, observation),
       ...unmounting.flatMap((one) => unmountedDataFindings(one, load, observation)),
     ],
   };
+}
+
+/** For when Kubernetes does not answer, which `why` reports. */
+async function withStoredData(
+  { reach, confirmed }: Pick<StepTools, 'confirmed' | 'reach'>,
+  planned: Planned,
+  why: readonly Finding[],
+  signal: AbortSignal,
+): Promise<Plan> {
+  const { observation, plan } = planned;
+  const [unmounting, access] = [unmountingsIn(plan), { reach, signal }];
+  const load = plan.steps.some(isWipe) || unmounting.length > 0 ? await readStoredLoad(observation, access) : undefined;
+  const marked = withReplicaWipes(plan, { ...planned, load, confirmed });
+  const wiped = await wipedDataWithoutApi(
+    { wiping: marked.steps.filter(isWipe), unmounting },
+    load,
+    observation,
+    access,
+  );
+  return { ...marked, findings: [...marked.findings, ...why, ...wiped] };
 }
 
 /** Names the claims on the disks that installs overwrite. Only a running cluster knows them; a Node that is deleted has its own finding. */
@@ -176,13 +201,18 @@ function asUncordoned(node: SchedulingNode): SchedulingNode {
 /** Reports storage that cannot tolerate losing a node now. Ignores read errors, since the check is repeated before each node goes down. */
 async function storageFindings(
   objects: ObjectServer,
+  { steps, observation }: { readonly steps: readonly Step[]; readonly observation: Observation },
   confirmed: Confirmed,
   signal: AbortSignal,
 ): Promise<readonly Finding[]> {
-  const why = await whyStorageWaits(objects, { skips: skippedGates(confirmed), signal }).catch(() => undefined);
+  const gated = steps.filter((step) => isDrained(step, observation) || traitsOf(step).takesVolumeDown);
+  if (gated.length === 0 || !hasOtherNodes(observation)) return [];
+  const skips = (gate: string): boolean => gated.every((step) => storageSkippedBefore(step, confirmed)(gate));
+  const why = await whyStorageWaits(objects, { skips, signal }).catch(() => undefined);
   signal.throwIfAborted();
   if (why === undefined) return [];
-  const hint = 'The run waits until the storage is ready. To skip the wait, add `--confirm skip:gates`.';
+  const offer = steps.some(isWipe) ? '' : ' To skip the wait, add `--confirm skip:gates`.';
+  const hint = `The run waits until the storage is ready.${offer}`;
   return [{ ...byRule('drain-storage'), message: `no node or volume can be taken down now: ${why}`, hint }];
 }
 

@@ -1,6 +1,7 @@
 /** Finds the claims, host folders and Longhorn replicas whose data a step destroys or unmounts. */
 import { optional } from '../../../base/record.ts';
 import { shellWord } from '../../../base/shell-word.ts';
+import { losingLastReplica } from '../../../kubernetes/drain/longhorn.ts';
 import { podName } from '../../../kubernetes/drain/pods.ts';
 import { claimsOn, type ClusterLoad } from '../../../kubernetes/drain/preview.ts';
 import { registeredNode } from '../../../observe/facts/kubernetes-nodes.ts';
@@ -19,6 +20,7 @@ import {
   wipedReplicaMatcher,
   type ReplicaMatcher,
 } from '../step/volume-paths.ts';
+import { wipeMarksOf } from '../step/wipes.ts';
 
 /** The claims of a node that is both wiped and deleted are reported once. */
 export function lostDataFindings(
@@ -70,7 +72,7 @@ export function wipedClaimFindings(
   const node = nodeObjectName(name, observation);
   // A CSI driver does not report a volume's path.
   const unknown = claimsOn(node, load).filter((claim) => !load.claimPaths?.get(claim));
-  const gone = earlier.filter(endsReplication).map((one) => wipedReplicaMatcher(one, observation));
+  const gone = earlier.map((one) => wipedReplicaMatcher(one, observation));
   const warn = volumeWarningFactory(name, name);
   return [
     ...dataFindings(wipeOf(step, observation), load, observation),
@@ -80,7 +82,11 @@ export function wipedClaimFindings(
       'Copy the data first if you need it. The claims stay bound.',
     ),
     ...replicaPlaceFindings(step, load, observation),
-    ...warn(LAST_REPLICA, lastReplicas(load, wipedReplicaMatcher(step, observation), gone), MORE_REPLICAS),
+    ...warn(
+      LAST_REPLICA,
+      lastReplicas(load, wipedReplicaMatcher(step, observation), gone),
+      wipeMarksOf(step).awaitsReplicas ? AWAITED_REPLICAS : MORE_REPLICAS,
+    ),
   ];
 }
 
@@ -202,13 +208,14 @@ function replicaPlaceFindings(
   });
   if (places.length === 0) return [];
   const message = `${node}: Longhorn keeps its replicas in ${places.join(', and in ')}, and they are wiped`;
-  return [{ ...byRule('replicas-wiped'), message, node }];
-}
-
-/** Longhorn cannot rebuild a replica after such a step. After any other wipe, the storage gate waits until it has. */
-function endsReplication(step: Step): boolean {
-  const { givesUpQuorum, erasesEphemeral } = traitsOf(step);
-  return givesUpQuorum === true || erasesEphemeral === true;
+  return [
+    {
+      ...byRule('replicas-wiped'),
+      message,
+      node,
+      ...(traitsOf(step).givesUpQuorum !== true && { hint: REGISTER_AGAIN }),
+    },
+  ];
 }
 
 /** Reports the host folders that are lost, with the pods that use them directly or through a volume that is bound to no node. */
@@ -277,6 +284,8 @@ function copyHint(node: string, paths: readonly string[], observation: Observati
 }
 
 const LAST_REPLICA = 'these Longhorn volumes lose their last complete replica';
+const AWAITED_REPLICAS = 'The run waits before this wipe until they have a replica on another disk.';
+const REGISTER_AGAIN = 'Longhorn uses a wiped disk only after you register it again: see docs/guide/volumes.md.';
 const MORE_REPLICAS = 'Give these volumes a replica on another node first, or back them up.';
 
 /** The volumes that lose all replicas which the earlier wipes have left. */
@@ -285,10 +294,7 @@ function lastReplicas(
   isLost: ReplicaMatcher,
   gone: readonly ReplicaMatcher[] = [],
 ): readonly string[] {
-  return replicated.flatMap(({ name, replicas }) => {
-    const left = replicas.filter((replica) => !gone.some((isGone) => isGone(replica)));
-    return left.length > 0 && left.every(isLost) ? name : [];
-  });
+  return losingLastReplica(replicated, isLost, gone).map(({ name }) => name);
 }
 
 function volumeWarningFactory(

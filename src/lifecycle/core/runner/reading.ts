@@ -81,7 +81,11 @@ export async function readOperation<Facts>(
   const findings = [...drafted.findings, ...((await operation.readFindings?.(deps, drafted, signal, input)) ?? [])];
   if (!isForDrift) findings.push(...((await operation.checkFiles?.(deps, drafted, signal)) ?? []));
   findings.push(...(await readOverwrittenClaims(deps.tools, { observation, plan: drafted }, signal)));
-  const drained = await withDrainFindings(deps.tools, { observation, plan: { ...drafted, findings } }, signal);
+  const drained = await withDrainFindings(
+    deps.tools,
+    { observation, plan: { ...drafted, findings }, converges: canStop },
+    signal,
+  );
   const previewed = isPreview && !operation.isUnattended ? withBudgetsOpen(drained) : drained;
   const plan = isForDrift
     ? previewed

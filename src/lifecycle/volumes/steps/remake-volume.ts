@@ -4,7 +4,6 @@
  * returns with an empty /var. Other cases are refused with the manual commands.
  */
 import { IchorError, messageOf } from '../../../base/errors.ts';
-import { WITHOUT_GATES } from '../../../kubernetes/gates/due-gates.ts';
 import { whyStorageWaits } from '../../../kubernetes/gates/storage.ts';
 import { changeNode, type OpenNode } from '../../core/step/change-node.ts';
 import { guardMounts, type MountArguments } from '../../core/runner/mount-guard.ts';
@@ -41,7 +40,7 @@ import { judgeVolume } from './volume-ready.ts';
 import type { Traits } from '../../core/step/traits.ts';
 import type { Erasure, NodeStep, Texts } from '../../core/step/step.ts';
 import type { NodeSpec } from '../../../spec/model.ts';
-import { skippedGates } from '../../core/consent/consent.ts';
+import { storageSkippedBefore } from '../../core/step/wipes.ts';
 import type { Outcome } from '../../core/step/outcome.ts';
 import { shellWord } from '../../../base/shell-word.ts';
 
@@ -211,8 +210,8 @@ async function remake(step: RemakeStep, context: StepContext, node: OpenNode): P
   const volume = await findVolume(node, id);
   if (volume === undefined || !mustBeErased(volume, step)) return sendVolumeDocuments(node, context, documentsOf(step));
   // Skip the storage check once the volume is unmounted, since its own absence would fail the check.
-  const why = volume.phase === 'ready' ? await whyStorageNeedsIt(context) : undefined;
-  if (why !== undefined) return { kind: 'retry', why: `the cluster to tolerate losing ${id}: ${why} ${WITHOUT_GATES}` };
+  const why = volume.phase === 'ready' ? await whyStorageNeedsIt(step, context) : undefined;
+  if (why !== undefined) return { kind: 'retry', why: `the cluster to tolerate losing ${id}: ${why}` };
   const retry = await guardMounts(step, context);
   if (retry !== undefined) return retry;
   await releaseVolume(node, context.clock, { id, document: step.args.document, erases: deviceToErase(step, volume) });
@@ -230,12 +229,12 @@ function deviceToErase({ node, args }: RemakeStep, { id, location, disk }: Obser
 }
 
 /** Runs the same storage gate as a node disruption, since the volume may hold the last complete replica. */
-async function whyStorageNeedsIt(context: StepContext): Promise<string | undefined> {
+async function whyStorageNeedsIt(step: RemakeStep, context: StepContext): Promise<string | undefined> {
   const { cluster, confirmed, kubernetes, observation, signal } = context;
   const isAlone = cluster.nodes.length === 1 && !hasOtherNodes(observation);
   const objects = kubernetes?.()?.objects;
   if (objects === undefined || isAlone) return undefined;
-  return whyStorageWaits(objects, { skips: skippedGates(confirmed), signal }).catch((reason: unknown) => {
+  return whyStorageWaits(objects, { skips: storageSkippedBefore(step, confirmed), signal }).catch((reason: unknown) => {
     signal.throwIfAborted();
     return messageOf(reason);
   });
