@@ -88,7 +88,7 @@ async function remove(objects: ObjectServer, address: ObjectAddress): Promise<vo
 async function follow(world: OperatorWorld, advice: string): Promise<void> {
   const commands = [
     ...advice.matchAll(
-      /^ +kubectl -n longhorn-system (?:patch|delete) (\w+)\.longhorn\.io (\S+)(?: --type merge -p '(.*)')?$/gm,
+      /^ +`kubectl -n longhorn-system (?:patch|delete) (\w+)\.longhorn\.io (\S+)(?: --type merge -p '(.*)')?`$/gm,
     ),
   ];
   expect(commands.length, advice).toBeGreaterThan(0);

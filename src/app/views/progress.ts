@@ -68,7 +68,7 @@ export function advance(progress: Progress, event: RunEvent): Progress {
     case 'step-waiting':
       return set('working', `waiting for ${short(event.what)}`);
     case 'step-progress':
-      return event.message === ACCEPTED ? progress : set('working', event.message);
+      return event.message === ACCEPTED ? progress : set('working', event.message.split('\n', 1).join(''));
     case 'step-done':
     case 'step-skipped':
       return { ...set('done', short(event.evidence)), stepsDone: progress.stepsDone + 1 };

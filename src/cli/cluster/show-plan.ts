@@ -1,6 +1,6 @@
 /** Prints a plan for a person, with its findings above it. */
 import { withoutAskedFlags } from '../../app/views/asked-consents.ts';
-import { GivenConsents, refusalOf, type Plan, type RunResult } from '../../lifecycle/core/index.ts';
+import { GivenConsents, refusalOf, refusalUnderPods, type Plan, type RunResult } from '../../lifecycle/core/index.ts';
 import type { IchorContext, OutputStream } from '../context.ts';
 import { columnsOf, stdoutColours, say, stderrColours } from '../output.ts';
 import { groupFindings, renderShortFindings } from '../terminal/findings.ts';
@@ -70,7 +70,7 @@ function asInCheck(finding: Finding, cluster: Cluster): Finding {
 /** Shortens the result of a run that the plan's findings have stopped, since they were just printed with their hints. */
 export function withoutPrintedRefusal(result: RunResult): RunResult {
   const { plan, message } = result;
-  if (plan === undefined || refusalOf(plan)?.message !== message) return result;
+  if (plan === undefined || (refusalOf(plan) ?? refusalUnderPods(plan.steps))?.message !== message) return result;
   const printed = findingsNotShownInPlan(plan);
   if (plan.findings.some((one) => one.stops !== undefined && !printed.includes(one))) return result;
   const { hint: _, ...rest } = result;

@@ -99,6 +99,7 @@ function patch(disk: LonghornDisk | undefined, object: string, spec: object): st
   return `${kubectl(disk)} patch ${object} --type merge -p ${shellWord(JSON.stringify({ spec }))}`;
 }
 
+/** The backticks keep a command on one line in a terminal. */
 function withCommands(lead: string, commands: readonly string[]): string {
-  return [lead, ...commands].join('\n    ');
+  return [lead, ...commands.map((command) => `\`${command}\``)].join('\n    ');
 }

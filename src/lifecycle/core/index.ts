@@ -62,3 +62,4 @@ export const CORE_STEPS: readonly StepDefinition[] = [
 ];
 export type { BootServers } from './step/step-context.ts';
 export { refusalOf } from './plan/refusal.ts';
+export { refusalUnderPods } from './runner/mount-guard.ts';
