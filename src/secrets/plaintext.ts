@@ -23,7 +23,7 @@ export function checkPlaintextSecrets(files: Iterable<TrackedFile>): readonly Fi
 
 /** A comment does not stop a command that writes the file, since only its author can say what it is. */
 export function commentFindings({ path, text }: TrackedFile): readonly Finding[] {
-  if (!/\.ya?ml$/.test(path) || !isSopsText(text)) return [];
+  if (!/\.ya?ml$/.test(path) || !text.includes('#') || !isSopsText(text)) return [];
   return readableComments(text)
     .filter(({ hasCredential }) => hasCredential)
     .map(({ offset, line }) => ({

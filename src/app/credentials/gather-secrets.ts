@@ -93,7 +93,7 @@ async function readPlain(
   const path = resolve(cwd, file);
   if (isBundle) return renderBundle((await loadRequiredBundle({ path, env, identities })).bundle);
   const text = await readOptionalFile(path);
-  if (text === undefined || keysOfFile(text) === undefined) return text;
+  if (text === undefined || (!isSopsText(text) && keysOfFile(text) === undefined)) return text;
   const plain = await decryptSops(text, file, await identities());
   return /\.(?:ya?ml|json)$/.test(file) ? plain : JSON.stringify({ content: plain });
 }
