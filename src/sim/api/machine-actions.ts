@@ -26,6 +26,7 @@ import { imageOf, pullError } from '../machine/install.ts';
 import { pullProblem } from '../machine/pull-problem.ts';
 import { storePulledImage } from '../machine/reconcile.ts';
 import { startSequence } from '../machine/sequences.ts';
+import { recordStart } from '../machine/follow-config.ts';
 import { setHealth, setService } from '../machine/services.ts';
 import { volumeViews } from '../machine/volume-views.ts';
 import { logLine, machineOf, runOf, startJob, updateMachine, updateRun } from '../machine/turn.ts';
@@ -262,6 +263,7 @@ function restart(call: Call, id: string): void {
     setService(turn, id, 'Running', `Started task ${id} (PID 2077) for container ${id}`);
     if (id === 'kubelet') {
       updateRun(turn, { kubelet: 'running', hasRegistered: false });
+      recordStart(turn, 'kubelet');
       startJob(turn, 'kubelet', turn.latencies.kubelet);
     } else {
       setHealth(turn, id, { healthy: true });

@@ -32,10 +32,12 @@ function nodeObject(node: KubernetesNode, snapshot: ClusterSnapshot): Kubernetes
   const { now, latencies, world, cluster } = snapshot;
   const readiness = readinessOf(node, now, latencies.nodeMonitorGrace);
   const definition = world.machines[node.machine]?.definition;
+  const kubelet = world.machines[node.machine]?.run?.following['kubelet'];
   const resources = {
     cpu: String(definition?.cores ?? 4),
     memory: `${Math.round((definition?.memoryBytes ?? 0) / 1024)}Ki`,
-    pods: world.machines[node.machine]?.run?.following['kubelet']?.maxPods ?? '110',
+    pods: kubelet?.maxPods ?? '110',
+    ...(kubelet?.hugePages !== undefined && { 'hugepages-2Mi': kubelet.hugePages }),
     ...extendedResourcesOf(snapshot, node),
   };
   const hasDiskPressure = definition !== undefined && isUnderPressure(node, snapshot);

@@ -5,6 +5,7 @@ import { flagAt, listAt, textAt, type Tree } from '../machine/tree.ts';
 import { isDnsAddressServed } from './dns-address.ts';
 import { nodesLeftOnFlannel } from './flannel.ts';
 import { storedObjects } from './manifests.ts';
+import { hasLostResolver } from './pod-resolver.ts';
 import type { ClusterSnapshot, KubernetesObject } from './objects.ts';
 
 /** Returns an empty status if the pod is not a probe or the probe passes. */
@@ -38,7 +39,11 @@ function failedServices(snapshot: ClusterSnapshot, pod: KubernetesObject): reado
   const nodes = Object.values(snapshot.cluster.kubernetes.nodes);
   const machine = nodes.find(({ name }) => name === textAt(pod, 'spec', 'nodeName'))?.machine;
   if (snapshot.world.machines[machine ?? '']?.run?.hasPodsWithOldCa) return ['service', 'dns'];
-  return [...(hasProxy ? [] : ['service']), ...(hasServer && isDnsAddressServed(snapshot, machine) ? [] : ['dns'])];
+  const upstream = storedObjects(snapshot, 'Pod').some((one) => hasLostResolver(snapshot, one)) ? ['upstream'] : [];
+  return [
+    ...(hasProxy ? [] : ['service']),
+    ...(hasServer && isDnsAddressServed(snapshot, machine) ? upstream : ['dns']),
+  ];
 }
 
 /** A node sends from its Node's first address. A pod that calls its own node is not masqueraded, and sends from that Node's pod range. */

@@ -14,6 +14,7 @@ import { matchesPlacement, isNodeReadyForPod, schedulePod } from './scheduling.t
 import { isSystemWorkload } from './system-pods.ts';
 import { countsOf } from './workload-counts.ts';
 import { probeStatus } from './probe-pods.ts';
+import { withResolver } from './pod-resolver.ts';
 import { ciliumCrashesOn } from './cilium.ts';
 
 /** Pods are evicted from an unreachable node after this long (`DefaultTolerationSeconds`). */
@@ -79,7 +80,8 @@ function reconciledPods(snapshot: ClusterSnapshot, before: Pods): Pods {
   for (const [key, pod] of pods) {
     if (textAt(pod, 'spec', 'nodeName') !== undefined) continue;
     const node = schedulePod(snapshot, pod, [...pods.values()]);
-    if (node !== undefined) put(key, { ...pod, spec: { ...treeAt(pod, 'spec'), nodeName: node.name } });
+    if (node !== undefined)
+      put(key, withResolver(snapshot, node, { ...pod, spec: { ...treeAt(pod, 'spec'), nodeName: node.name } }));
   }
   return isChanged ? Object.fromEntries(pods) : before;
 }

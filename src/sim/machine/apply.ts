@@ -14,6 +14,7 @@ import { activateConfig, bumpRevision, storeConfig } from './boot.ts';
 import { readConfig } from './config.ts';
 import { needsReboot } from './reboot-rules.ts';
 import { refuse, type Refusal } from './refusal.ts';
+import { configsOfBoot } from './remembered.ts';
 import { startSequence } from './sequences.ts';
 import type { ActiveConfig, Run } from './state.ts';
 import { refreshStatus } from './status.ts';
@@ -116,7 +117,8 @@ function activate(turn: Turn, config: ActiveConfig): void {
     return;
   }
   const { facts } = (machineOf(turn).ignoresConfig === true ? runOf(turn).config : undefined) ?? config;
-  updateRun(turn, { config: { ...config, facts }, apiGeneration: runOf(turn).apiGeneration + 1 });
+  const earlierConfigs = configsOfBoot(runOf(turn));
+  updateRun(turn, { config: { ...config, facts }, earlierConfigs, apiGeneration: runOf(turn).apiGeneration + 1 });
   bumpRevision(turn, 'active');
   refreshStatus(turn);
 }

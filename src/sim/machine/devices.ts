@@ -3,6 +3,7 @@
  * drivers that do not autoload, the config lists it.
  */
 import type { DeviceDefinition } from '../definition.ts';
+import { configsOfBoot } from './remembered.ts';
 import type { RunningView } from './resources/resource.ts';
 
 /** The extensions of the running image, without the `siderolabs/` prefix. */
@@ -46,7 +47,9 @@ const MODULE_OWNERS: Readonly<Record<string, RegExp>> = {
 
 function listedModules(view: RunningView): readonly string[] {
   const extensions = runningExtensions(view);
-  const listed = (view.run.config?.facts.kernelModules ?? []).map((name) => name.replaceAll('-', '_'));
+  const listed = configsOfBoot(view.run).flatMap(({ kernelModules }) =>
+    kernelModules.map((name) => name.replaceAll('-', '_')),
+  );
   return listed.filter((name) => {
     const owner = MODULE_OWNERS[name];
     return owner === undefined || extensions.some((extension) => owner.test(extension));

@@ -7,6 +7,7 @@ import { seededHex } from '../seeded.ts';
 import { componentImage, COMPONENTS, componentVersion, type Component } from './component-config.ts';
 import type { ConfigFacts } from './config.ts';
 import { CERTIFICATE_NAMES, NODE_IP, desiredNodeIdentity } from './follow-place.ts';
+import { hugePagesOf } from './remembered.ts';
 import { setService } from './services.ts';
 import { at, textAt, treeAt } from './tree.ts';
 import { clusterOf, endJob, hasJob, machineNow, runOf, startJob, updateCluster, updateRun, type Turn } from './turn.ts';
@@ -37,6 +38,8 @@ export interface TrackedComponent {
   readonly secrets?: KubernetesSecrets;
   /** The pod limit (kubelet only). */
   readonly maxPods?: string;
+  /** The huge pages that it has found (kubelet only). */
+  readonly hugePages?: string | undefined;
 }
 
 export type TrackedComponents = Readonly<Record<string, TrackedComponent>>;
@@ -96,7 +99,9 @@ export function recordStart(turn: Turn, componentId: string): void {
     ...(componentId === 'kube-apiserver' && config !== undefined
       ? { secrets: { ...config.facts.secrets.kubernetes, tokens: acceptedTokens(config.facts.documents) } }
       : {}),
-    ...(componentId === 'kubelet' && config !== undefined ? { maxPods: maxPodsOf(config.facts) } : {}),
+    ...(componentId === 'kubelet' && config !== undefined
+      ? { maxPods: maxPodsOf(config.facts), hugePages: hugePagesOf(config.facts) }
+      : {}),
   };
   updateRun(turn, { following: { ...following, [componentId]: started } });
 }

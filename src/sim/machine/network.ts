@@ -92,11 +92,12 @@ export function networkOf(machine: Machine, desired: DesiredNetwork | undefined,
 function effectiveNetwork(machine: Machine, desired: DesiredNetwork | undefined, seed: string): EffectiveNetwork {
   const cards = machine.definition.links;
   const resolved = resolveLinks(desired, cards);
+  const earlier = (machine.run?.earlierConfigs ?? []).flatMap(({ network }) => resolveLinks(network, cards).links);
   const entriesOf = (name: string): readonly DesiredLink[] => resolved.links.filter((link) => link.name === name);
   const virtual = resolved.links.filter(({ kind }) => kind !== 'physical');
   const names = new Set([...cards, ...virtual].map(({ name }) => name));
   const hasDefaultDhcp = desired?.turnsDefaultDhcpOff !== true;
-  const links = [...names].map((name) => effectiveLink(name, { cards, resolved, hasDefaultDhcp }));
+  const links = [...names].map((name) => effectiveLink(name, { cards, resolved, earlier, hasDefaultDhcp }));
   const addresses: EffectiveAddress[] = [];
   const gateways: DefaultRoute[] = [];
   for (const link of links.filter(({ isUp }) => isUp)) {
@@ -238,11 +239,14 @@ interface LinkContext {
   readonly cards: readonly LinkDefinition[];
   readonly resolved: ResolvedLinks;
   readonly hasDefaultDhcp: boolean;
+  /** The links of this boot's earlier configs. A card keeps the last MTU that it was given. */
+  readonly earlier: readonly DesiredLink[];
 }
 
-function effectiveLink(name: string, { cards, resolved, hasDefaultDhcp }: LinkContext): EffectiveLink {
+function effectiveLink(name: string, { cards, resolved, earlier, hasDefaultDhcp }: LinkContext): EffectiveLink {
   const own = resolved.links.filter((link) => link.name === name);
   const card = cards.find((one) => one.name === name);
+  const given = [...earlier.filter((link) => link.name === card?.name), ...own];
   const virtual = own.find(({ kind }) => kind !== 'physical');
   const master = resolved.links.find(({ kind, members }) => kind !== 'other' && members.includes(name))?.name;
   const beneath = portsOf(name, resolved.links);
@@ -255,7 +259,7 @@ function effectiveLink(name: string, { cards, resolved, hasDefaultDhcp }: LinkCo
     vlan: virtual?.vlanId ?? 0,
     ports: ports.map((port) => port.name),
     mac: (ports[0] ?? cards[0])?.mac ?? '00:00:00:00:00:00',
-    mtu: Math.min(own.findLast(({ mtu }) => mtu !== undefined)?.mtu ?? card?.mtu ?? 1500, card?.mtu ?? Infinity),
+    mtu: Math.min(given.findLast(({ mtu }) => mtu !== undefined)?.mtu ?? card?.mtu ?? 1500, card?.mtu ?? Infinity),
     isUp: card?.carrier !== false,
     runsDhcp: wantsDhcp,
     ...optional('master', master),

@@ -2,6 +2,7 @@
  * Runs after every event to decide a running machine's next actions: images, kubelet, etcd, static pods, the Node, its network, the VIP.
  * Level-triggered, so that nothing is lost when machines come and go.
  */
+import { registrationTaints } from './remembered.ts';
 import { kernelBootId } from './container.ts';
 import { hasQuorum, canServeRequests, memberOf, acceptsWrites } from '../cluster/etcd.ts';
 import {
@@ -328,7 +329,7 @@ export function nodeRegistered(turn: Turn): void {
         'kubernetes.io/os': 'linux',
       },
       annotations: {},
-      taints: config.facts.taints,
+      taints: [...config.facts.taints, ...registrationTaints(config.facts)],
       owned: NOTHING_OWNED,
       writers: {},
       podCidr: nextPodRange(others, config.facts.podCidrs[0]),

@@ -8,6 +8,13 @@ export const SETTING_BEHAVIOURS = [
     source: 'siderolabs/talos pkg/machinery/resources; most are in recording 09',
   },
   {
+    name: 'remembered-settings',
+    what: "Until the next boot, a card keeps its last MTU, a module stays loaded, and a sysfs value with choices cannot be taken back. The kubelet counts huge pages when it starts, and sets its taints when it registers. A DNS pod keeps asking the host's resolver.",
+    mark: 'read in source',
+    source:
+      'siderolabs/talos v1.14.1 controllers: network/link_spec.go, network/etcfile.go, runtime/kernel_module_spec.go, runtime/kernel_param_spec.go',
+  },
+  {
     name: 'cri-and-kubelet-race',
     what: 'From 1.14 on, a changed registry login or CRI document restarts `cri`. A kubelet that restarts meanwhile is Failed until the next boot. A real node loses this race only sometimes.',
     mark: 'read in source',

@@ -240,6 +240,8 @@ export interface Run {
   readonly unmet: readonly UnmetCondition[];
   readonly ready: boolean;
   readonly config?: ActiveConfig;
+  /** The configs that were active before it in this boot, oldest first. */
+  readonly earlierConfigs?: readonly ConfigFacts[];
   /** The persisted config. It equals `config.text` except after a STAGED or TRY apply. In maintenance mode it is kept only in memory. */
   readonly stored?: string;
   readonly trial?: Trial;

@@ -1,4 +1,5 @@
 /** Resources about the node itself: stage, version, hardware, extensions, META. */
+import { kernelValuesOf } from '../remembered.ts';
 import { isContainer, kernelBootId } from '../container.ts';
 import { stringify } from 'yaml';
 import { seededUuid } from '../../seeded.ts';
@@ -100,13 +101,10 @@ export const NODE_PROJECTIONS: Readonly<Record<string, Projection>> = {
       spec: { size: 16384, referenceCount: 0, state: 'Live', address: '0x0000000000000000' },
     })),
   'KernelParamStatuses.runtime.talos.dev': ({ run }) =>
-    [
-      ...Object.entries(run.config?.facts.sysctls ?? {}).map(([key, value]) => [`proc.sys.${key}`, value] as const),
-      ...Object.entries(run.config?.facts.sysfs ?? {}).map(([key, value]) => [`sys.${key}`, value] as const),
-    ].map(([id, current]) => ({
+    kernelValuesOf(run).map(({ id, current, original }) => ({
       id,
       owner: 'runtime.KernelParamSpecController',
-      spec: { current, default: '', unsupported: false },
+      spec: { current, default: original, unsupported: false },
     })),
   'ExtensionServiceConfigStatuses.runtime.talos.dev': ({ run }) =>
     (run.config?.facts.extensionServices ?? []).map((id) => ({
