@@ -43,13 +43,15 @@ export function isRegistrationOnlyTaint(
   role: NodeSpec['role'] | undefined,
   { document, path }: ConfigDifference,
 ): boolean {
-  if (document === 'v1alpha1' && /^machine\.kubelet\.extraConfig\.registerWithTaints\b/.test(path)) return true;
-  if (document === 'KubeletConfig' && /^config\.registerWithTaints\b/.test(path)) return true;
+  if (['v1alpha1', 'KubeletConfig'].includes(document) && KUBELET_TAINTS.test(path)) return true;
   if (role === 'controlplane') return false;
   return document === 'v1alpha1'
     ? /^machine\.nodeTaints\b/.test(path)
     : document === 'KubeNodeConfig' && /^taints\b/.test(path);
 }
+
+const KUBELET_TAINTS =
+  /^(machine\.kubelet\.)?((extraConfig|config)\.registerWithTaints|extraArgs\.register-with-taints)\b/;
 
 export function networkChanges(observed: NodeObservation): readonly ConfigDifference[] {
   const config = valueOf(observed.facts.config);

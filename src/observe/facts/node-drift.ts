@@ -7,7 +7,7 @@ import type { TalosNodeSession } from '../../talos-api/port.ts';
 import { read, unread, type Fact } from './observation.ts';
 
 export async function readNodeDrift(
-  spec: NodeSpec,
+  { spec, config }: { readonly spec: NodeSpec; readonly config: string | undefined },
   session: TalosNodeSession | undefined,
   node: KubernetesNode | undefined,
   signal: AbortSignal,
@@ -15,7 +15,10 @@ export async function readNodeDrift(
   if (session === undefined) return unread('it is only reached through another node');
   if (node === undefined) return unread('Kubernetes does not answer any more');
   try {
-    return read(compareNodeKeys(spec, await readNodeKeys(session, { signal }), node), 'NodeLabelSpecs, the Node');
+    return read(
+      compareNodeKeys(spec, await readNodeKeys(session, { signal }, config), node),
+      'NodeLabelSpecs, the Node',
+    );
   } catch (reason) {
     signal.throwIfAborted();
     return unread(messageOf(reason));

@@ -9,14 +9,15 @@ import type { CallOptions, TalosNodeSession } from '../../talos-api/port.ts';
 import { readAll } from '../../talos-api/resources/kind.ts';
 import { readActiveMachineConfig } from '../../talos-api/resources/machine-config.ts';
 import { nodeAnnotationKind, nodeLabelKind, nodeTaintKind } from '../../talos-api/resources/kubernetes.ts';
-import { fieldsOf, listField, optional } from '../../base/record.ts';
+import { optional } from '../../base/record.ts';
 import { configValues } from '../../talos/config-values.ts';
+import { effectiveConfig } from '../../talos/effective/effective-config.ts';
 import { RECORDS } from '../../kubernetes/records.ts';
 
 type KeyKind = 'labels' | 'annotations' | 'taints';
 type Keys = Readonly<Record<string, string>>;
 export interface NodeKeys extends Readonly<Record<KeyKind, Keys>> {
-  /** The taints that a worker's kubelet sets at registration. Nothing manages them once the Node exists. */
+  /** The taints that the kubelet has set at registration, and that the wanted config lacks. Nothing manages them once the Node exists. */
   readonly registered?: Keys;
 }
 
@@ -46,6 +47,7 @@ const KINDS = ['labels', 'annotations', 'taints'] as const;
 export async function readNodeKeys(
   session: Pick<TalosNodeSession, 'listResources' | 'getResource'>,
   options: CallOptions,
+  wantedConfig?: string,
 ): Promise<NodeKeys> {
   const active = readActiveMachineConfig(session, options);
   const [config, labels, annotations, taints] = await Promise.all([
@@ -58,7 +60,7 @@ export async function readNodeKeys(
     labels: Object.fromEntries(labels.map(({ key, value }) => [key, value])),
     annotations: Object.fromEntries(annotations.map(({ key, value }) => [key, value])),
     taints: Object.fromEntries(taints.map((taint) => [taint.key, taintText(taint)])),
-    registered: registeredTaints(config?.text ?? ''),
+    registered: wantedConfig === undefined ? {} : droppedTaints(config?.text ?? '', wantedConfig),
   };
 }
 
@@ -70,23 +72,14 @@ function mayHaveTaints(config = ''): boolean {
   return /taints/i.test(config) || !/^\s+type: worker$/m.test(config);
 }
 
-function registeredTaints(config: string): Keys {
-  if (!/taints/i.test(config)) return {};
-  const documents = (configValues(config) ?? []).map(fieldsOf);
-  return Object.fromEntries(
-    documents.flatMap((document): readonly (readonly [string, string])[] => {
-      if (document['kind'] === 'KubeNodeConfig')
-        return Object.entries(fieldsOf(document['taints'])).map(([key, taint]) => [key, String(taint)]);
-      const kubelet = fieldsOf(fieldsOf(document['machine'])['kubelet']);
-      const settings = document['kind'] === 'KubeletConfig' ? document['config'] : kubelet['extraConfig'];
-      return listField(fieldsOf(settings), 'registerWithTaints')
-        .map(fieldsOf)
-        .map(({ key, value, effect }) => [
-          String(key),
-          taintText({ effect: String(effect), ...(typeof value === 'string' && { value }) }),
-        ]);
-    }),
+/** The taints of a running config that the wanted one no longer has. */
+function droppedTaints(running: string, wanted: string): Keys {
+  if (running === wanted || !/taints/i.test(running)) return {};
+  const [had = [], has = []] = [running, wanted].map(
+    (config) => effectiveConfig(configValues(config) ?? []).kubernetes.taints,
   );
+  const dropped = had.filter(({ key }) => !has.some((one) => one.key === key));
+  return Object.fromEntries(dropped.map((taint) => [taint.key, taintText(taint)]));
 }
 
 /** A worker's taints that differ from the cluster file. Its kubelet sets them once, at registration, and may not change them. */
@@ -142,7 +135,11 @@ export function compareNodeKeys(spec: NodeSpec, wanted: NodeKeys, node: Kubernet
       const isOwn = (key: string): boolean => key in spec.taints || own.some((drift) => drift.key === key);
       return [...own, ...compareKeys(kind, present).filter(({ key }) => !isOwn(key))];
     }
-    return compareKeys(kind, present);
+    // Talos removes a control plane's own taints itself, but not those of its kubelet.
+    const dropped = Object.entries(kind === 'taints' ? (wanted.registered ?? {}) : {})
+      .filter(([key, value]) => present[key] === value && wanted.taints[key] === undefined)
+      .map(([key, value]): NodeDrift => ({ kind: 'not-brought', what: 'taint', key, present: value }));
+    return [...dropped, ...compareKeys(kind, present).filter(({ key }) => !dropped.some((one) => one.key === key))];
   });
 
   function compareKeys(kind: KeyKind, present: Keys): readonly NodeDrift[] {

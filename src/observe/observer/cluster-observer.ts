@@ -191,7 +191,9 @@ async function withNode(
   const own = reader.reach.secureSessionOf(spec.name);
   const session = own && (reader.recentReads.since(startedAt, spec.name)?.session ?? own);
   const node = reader.kubernetes.nodeNamed(known.name);
-  return { ...seen, facts: { ...facts, nodeDrift: await readNodeDrift(wanted, session, node, signal) } };
+  const config = reader.deps.rendered.get(spec.name)?.config;
+  const nodeDrift = await readNodeDrift({ spec: wanted, config }, session, node, signal);
+  return { ...seen, facts: { ...facts, nodeDrift } };
 }
 
 /** Reads Kubernetes through the configured control planes, at the addresses where this run reached them. */
