@@ -152,6 +152,14 @@ export const RECORDS = {
     holds: 'the image that a node with GRUB ran before its last upgrade, so that a choice in the boot menu is noticed',
     removed: 'with the Node',
   },
+  aftereffects: {
+    name: 'ichor.dev/aftereffects',
+    on: 'Node',
+    version: 1,
+    holds:
+      'the restarts that an edit still needs, and what the node keeps of earlier settings; it counts until the next boot',
+    removed: 'with its last entry, or with the Node',
+  },
   ownedTaints: {
     name: 'ichor.dev/owned-taints',
     on: 'Node',

@@ -49,10 +49,53 @@ export function effectOf({ document, path, change, to }: ConfigFieldChange, talo
   // A module that is loaded stays until the next boot.
   if (change === 'removed' && (kind === 'KernelModuleConfig' || isWithin(path, 'machine.kernel.modules')))
     return REBOOT;
-  const rule = (kind === 'v1alpha1' ? LEGACY : DOCUMENTS).find(([pattern]) =>
-    isWithin(rulePath({ document, path }), pattern),
-  );
+  // Talos deletes the file, and the image's own returns only at a boot. Until then, the kubelet cannot start (system/services/kubelet.go).
+  if (change === 'removed' && document === 'EtcFileConfig/nfsmount.conf' && path === '') return REBOOT;
+  const rule = ruleOf({ document, path });
   return rule === undefined ? { kind: 'unknown' } : effectForVersion(rule[1], talos);
+}
+
+type Setting = Pick<ConfigFieldChange, 'document' | 'path'>;
+
+function ruleOf(setting: Setting): Rule | undefined {
+  const rules = setting.document === 'v1alpha1' ? LEGACY : DOCUMENTS;
+  return rules.find(([pattern]) => isWithin(rulePath(setting), pattern));
+}
+
+/** The pattern of the row that decides a setting's effect. */
+export function rowOf(setting: Setting): string | undefined {
+  return ruleOf(setting)?.[0];
+}
+
+/** The patterns of the rows that promise an effect without a reboot. */
+export function rowsWithoutReboot(talos: string): readonly string[] {
+  return [...LEGACY, ...DOCUMENTS]
+    .filter(([, effect]) => ['live', 'restart', 'network'].includes(effectForVersion(effect, talos).kind))
+    .map(([pattern]) => pattern);
+}
+
+/** What can remember a setting after the config has changed it. `aftereffects/memories.ts` says what each one keeps. */
+export type Memory = keyof typeof REMEMBERED_BY;
+
+const REMEMBERED_BY = {
+  kernel: ['machine.sysctls', 'machine.sysfs', 'SysctlConfig', 'SysfsConfig'],
+  module: ['machine.kernel', 'KernelModuleConfig'],
+  link: ['machine.network.interfaces', 'LinkConfig', 'BondConfig', 'BridgeConfig', 'VLANConfig', 'WireguardConfig'],
+  card: ['EthernetConfig'],
+  udev: ['machine.udev', 'UdevRulesConfig'],
+  etcFile: ['EtcFileConfig'],
+  podResolver: [
+    'machine.features.hostDNS',
+    'machine.network.nameservers',
+    'machine.network.searchDomains',
+    'ResolverConfig',
+  ],
+  kubelet: ['machine.kubelet', 'KubeletConfig'],
+  containers: ['machine.baseRuntimeSpecOverrides', 'CRIBaseRuntimeSpecConfig'],
+} as const;
+
+export function isRememberedBy(memory: Memory, setting: Setting): boolean {
+  return REMEMBERED_BY[memory].some((pattern) => isWithin(rulePath(setting), pattern));
 }
 
 /**
@@ -71,7 +114,7 @@ function narrowsEtcd(path: string, to = ''): boolean {
 export function confirmingComponent(difference: Omit<ConfigFieldChange, 'change'>): 'kernel' | 'node' | undefined {
   const isOneOf = (patterns: readonly string[]): boolean =>
     patterns.some((pattern) => isWithin(rulePath(difference), pattern));
-  if (isOneOf(['machine.sysctls', 'machine.sysfs', 'SysctlConfig', 'SysfsConfig'])) return 'kernel';
+  if (isRememberedBy('kernel', difference)) return 'kernel';
   return isOneOf(NODE_KEYS) ? 'node' : undefined;
 }
 

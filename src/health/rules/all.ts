@@ -175,6 +175,7 @@ import { talosControllerPanics } from './machines/talos-controller-panics.ts';
 import { nextBootDiffers } from './install/next-boot-differs.ts';
 import { versionOwnerBehind } from './upkeep/version-owner-behind.ts';
 import { bootMediumAttached } from './install/boot-medium-attached.ts';
+import { settingStays } from './config/setting-stays.ts';
 import { changePending } from './config/change-pending.ts';
 import { planFinding } from './upkeep/plan-finding.ts';
 
@@ -353,6 +354,7 @@ export const RULES: readonly Rule[] = [
   gitopsNotInSync,
   checkWaits,
   changePending,
+  settingStays,
   planFinding,
   talosControllerPanics,
   bootStuck,

@@ -238,6 +238,14 @@ const CASES: Readonly<Record<string, readonly Change[]>> = {
   'node-not-ready': [theNode({ ready: false }), cordoned],
   'node-not-registered': both((kubernetesNode) => facts({ kubernetesNode }), null, undefined),
   'change-pending': both<string[]>((changes) => cluster({ pending: { changes } }), ['a new image on w-1'], []),
+  'setting-stays': both(
+    (bootId) => {
+      const entries = [{ kind: 'stays', memory: 'link', key: 'eth0', text: 'link eth0 keeps the MTU 9000' }] as const;
+      return all(facts({ bootId }), theNode({ aftereffects: { bootId: 'first', entries } }));
+    },
+    'first',
+    'second',
+  ),
   'plan-finding': [cluster({ clusterFindings: [{ rule: 'vm-snapshot', message: 'a' }] }), finding('file-behind')],
   'node-left-over': found('node-unnamed'),
   'node-cordoned': [cordoned, theNode({ ready: false })],

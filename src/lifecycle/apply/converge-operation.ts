@@ -41,6 +41,7 @@ import { validateOnNodes } from './node-validation.ts';
 import { planCluster } from './planner.ts';
 import { confirmText, consentTokens } from '../core/consent/consent.ts';
 import { noteNewCluster, withKubeconfigHint } from './new-cluster-note.ts';
+import { withStayingSettings } from './staying-settings.ts';
 import { spreadDns } from './spread-dns.ts';
 import { asWritten } from '../../observe/machine-config/as-written.ts';
 import { isObstacle } from '../../health/run-causes.ts';
@@ -87,7 +88,7 @@ export function converge({ nodes, rebuilds }: ConvergeWork = {}): Operation {
       // Comes first, so that the health checks do not see a sync that has only begun.
       const applications = await awaitApplications(run);
       const ending = {
-        ...withUnsyncedRoot(run, await finishRun(run, { nodes, rebuilds })),
+        ...withStayingSettings(run, withUnsyncedRoot(run, await finishRun(run, { nodes, rebuilds }))),
         ...(applications.length > 0 && { applications }),
       };
       if ([0, ERROR_CODES['changes-pending'].exit].includes(ending.exit)) {
@@ -117,9 +118,9 @@ export function convergeUnattended(work: 'all' | 'leftovers', wasHealthy: boolea
     perform: (run) =>
       work === 'all' ? perform(run, begunNodes(run.input)) : runSteps(run.engine, run.steps, run.signal),
     // Keep the marks of an unfinished rebuild on the nodes: an unattended run must not finish a rebuild.
-    end: (run) =>
+    end: async (run) =>
       work === 'all'
-        ? finishRun(run, {}, wasHealthy)
+        ? withStayingSettings(run, await finishRun(run, {}, wasHealthy))
         : { exit: 0, message: 'nothing is left over from an earlier run' },
   };
 }

@@ -3,12 +3,16 @@ import type { StepDefinition } from '../core/step/step-kind.ts';
 import { changeConfig } from './steps/change-config.ts';
 import { matchImage } from './steps/match-image.ts';
 import { rebootForConfig } from './steps/reboot-for-config.ts';
+import { restartDns } from './steps/restart-dns.ts';
+import { restartService } from './steps/restart-service.ts';
 import { restoreManifests } from './steps/restore-manifests.ts';
 import { serviceReady } from './steps/service-ready.ts';
 import { syncManifests } from './steps/sync-manifests.ts';
 import { unstageConfig } from './steps/unstage-config.ts';
 import { writeNode } from './steps/write-node.ts';
 
+export { recordAftereffects } from './aftereffects.ts';
+export { planAftereffects } from './plan-aftereffects.ts';
 export { deadNodeFindings } from './dead-nodes.ts';
 export {
   defaultsKeptOff,
@@ -61,6 +65,8 @@ export const CONFIG_STEPS: readonly StepDefinition[] = [
   changeConfig,
   matchImage,
   rebootForConfig,
+  restartDns,
+  restartService,
   restoreManifests,
   serviceReady,
   syncManifests,

@@ -45,6 +45,7 @@ import { markUnknown, unknownSettings } from '../machine-config/unknown-settings
 import type { ConfigObservation } from './observation.ts';
 import type { IsDefault } from '../machine-config/talos-defaults.ts';
 import { isStagedByOthers } from '../machine-config/staged-mark.ts';
+import { readTransitions, withMemoryEffects } from '../machine-config/transitions.ts';
 import { unwantedStored } from '../machine-config/unwanted-stored.ts';
 import type { WantedConfig } from '../machine-config/wanted-config.ts';
 import { optional } from '../../base/record.ts';
@@ -95,7 +96,7 @@ export async function readConfig(
 }
 
 async function compareNodeConfigs(
-  session: Pick<ResourceCalls, 'getResource'>,
+  session: Pick<ResourceCalls, 'getResource' | 'listResources'>,
   nodeConfigs: HeldMachineConfigs,
   { wanted: whole, digest, talos, whyHeldBack, links: readLinks, addresses, isContainer }: ConfigReading,
   options: CallOptions,
@@ -135,12 +136,13 @@ async function compareNodeConfigs(
           configs: [running, config],
           wantedTalos: whole.talos,
         };
-  const found =
-    naming === undefined
-      ? []
-      : await withEtcdEffects(annotateDifferences(differences, naming), { running, wanted: config, addresses });
+  const pair = naming && { ...naming, running, wanted: config, ephemeral: wanted.ephemeral ?? [] };
+  const named = pair && (await withEtcdEffects(annotateDifferences(differences, pair), { ...pair, addresses }));
+  const transitions = pair ? await readTransitions(session, differences, pair, options) : [];
+  const found = withMemoryEffects(named ?? [], transitions);
   return {
     ...digestsOf(wanted, { running, config, digest }),
+    ...(transitions.length > 0 && { transitions }),
     differences: running === active ? found : annotateRewritten(found, active, digest),
     ...parts,
     ...(running === active ? {} : { isRewritten: true }),

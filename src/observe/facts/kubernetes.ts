@@ -18,6 +18,7 @@ import { monotonic, type Clock } from '../../base/system.ts';
 import { read, unread, type Fact, type KubernetesNodeObservation, type KubernetesObservation } from './observation.ts';
 import type { MachineSpec } from './machine-spec.ts';
 import { installerRecordOf } from '../../kubernetes/installer-record.ts';
+import { parseAftereffects } from '../../kubernetes/aftereffect-record.ts';
 import { parseGrubFallback } from '../../kubernetes/grub-fallback.ts';
 import { parseUpgradedFrom } from '../../kubernetes/upgraded-from.ts';
 import { ReadCache } from '../../kubernetes/read-cache.ts';
@@ -200,6 +201,7 @@ export function observationOf(node: KubernetesNode): KubernetesNodeObservation {
     ...optional('systemUuid', node.systemUuid),
     ...optional('machineId', node.machineId),
     ...optional('installer', installerRecordOf(node.annotations)),
+    ...optional('aftereffects', parseAftereffects(node.annotations)),
     ...optional('grubFallback', parseGrubFallback(node.annotations)),
     ...optional('upgradedFrom', parseUpgradedFrom(node.annotations)),
     ready,

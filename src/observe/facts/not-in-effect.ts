@@ -2,8 +2,9 @@
  * Finds settings in a node's running config that have not taken effect. Talos stores a change at once, but its controllers take a moment, or
  * fail. All times are by the node's clock.
  */
-import { fieldsOf, listField, type Fields } from '../../base/record.ts';
+import { fieldsOf, listField } from '../../base/record.ts';
 import { configValues } from '../../talos/config-values.ts';
+import { KERNEL_VALUE_FORMS, kernelValues } from '../../talos/effective/kernel-values.ts';
 import type { CallOptions, ServiceInfo, TalosNodeSession } from '../../talos-api/port.ts';
 import { readAll } from '../../talos-api/resources/kind.ts';
 import { kernelParamKind } from '../../talos-api/resources/kernel.ts';
@@ -68,14 +69,15 @@ async function laggingKernelParameters(
   options: CallOptions,
 ): Promise<readonly LaggingComponent[]> {
   const config = await configText(session, options);
-  const wanted = parametersIn(config);
+  const wanted = kernelValues(configValues(config) ?? []);
   if (wanted.size === 0) return [];
   const present = new Map((await readAll(session, kernelParamKind, options)).map((param) => [param.id, param]));
   const unappliedParameters = [...wanted].flatMap(([id, value]) => {
     const param = present.get(id);
     const parameter = id.replace(/^proc\.sys\./, '');
-    const paths = FORMS.filter(({ prefix }) => id.startsWith(`${prefix}.`)).flatMap(({ field, prefix, kind }) =>
-      [`machine.${field}`, `${kind}.params`].map((parent) => `${parent}${id.slice(prefix.length)}`),
+    const paths = KERNEL_VALUE_FORMS.filter(({ prefix }) => id.startsWith(`${prefix}.`)).flatMap(
+      ({ field, prefix, kind }) =>
+        [`machine.${field}`, `${kind}.params`].map((parent) => `${parent}${id.slice(prefix.length)}`),
     );
     const named = { part: `sysctl ${parameter}`, parameter, paths };
     if (param?.isUnsupported === true) return [{ ...named, why: 'this kernel does not support it' }];
@@ -93,7 +95,7 @@ function overriddenParameters(config: string, parameters: ReadonlyMap<string, st
   const machine = fieldsOf(
     (configValues(config) ?? []).map(fieldsOf).find(({ kind }) => kind === undefined)?.['machine'],
   );
-  return FORMS.flatMap(({ field, prefix, kind }) =>
+  return KERNEL_VALUE_FORMS.flatMap(({ field, prefix, kind }) =>
     Object.entries(fieldsOf(machine[field])).flatMap(([key, value]) => {
       const winning = parameters.get(`${prefix}.${key}`);
       const path = `machine.${field}.${key}`;
@@ -104,27 +106,8 @@ function overriddenParameters(config: string, parameters: ReadonlyMap<string, st
   );
 }
 
-const FORMS = [
-  { field: 'sysctls', prefix: 'proc.sys', kind: 'SysctlConfig' },
-  { field: 'sysfs', prefix: 'sys', kind: 'SysfsConfig' },
-] as const;
-
 async function configText(session: TalosNodeSession, options: CallOptions): Promise<string> {
   return (await readActiveMachineConfig(session, options))?.text ?? '';
-}
-
-/** The config's kernel parameters, keyed by the ids of their status resources. */
-function parametersIn(config: string): ReadonlyMap<string, string> {
-  const parameters = new Map<string, string>();
-  const note = (prefix: string, values: unknown): void => {
-    for (const [key, value] of Object.entries(fieldsOf(values))) parameters.set(`${prefix}.${key}`, String(value));
-  };
-  for (const document of (configValues(config) ?? []).map(fieldsOf)) {
-    const machine: Fields = fieldsOf(document['machine']);
-    for (const { field, prefix, kind } of FORMS)
-      note(prefix, document['kind'] === kind ? document['params'] : machine[field]);
-  }
-  return parameters;
 }
 
 const EXTENSION_CONFIGS = {

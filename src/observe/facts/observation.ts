@@ -31,6 +31,8 @@ import type { IneffectiveSetting } from '../read-back/compare.ts';
 import type { InstallerRecord } from '../../kubernetes/installer-record.ts';
 import type { VersionOwner } from '../../kubernetes/version-owners.ts';
 import type { GrubFallback } from '../../kubernetes/grub-fallback.ts';
+import type { AftereffectRecord } from '../../kubernetes/aftereffect-record.ts';
+import type { PendingTransition } from '../machine-config/transitions.ts';
 import type { EarlierImage } from '../../kubernetes/upgraded-from.ts';
 import type { EffectiveFirewall } from '../../talos/effective/firewall.ts';
 import type { PciDevice } from '../../catalog/hardware/hardware.ts';
@@ -432,6 +434,8 @@ export interface ConfigObservation {
   readonly isStored?: boolean;
   /** Parts of the config for extensions that the spec no longer names; absent when there are none. */
   readonly leftovers?: readonly Leftover[];
+  /** What the differences do to settings that can outlive an edit; absent when there are none. */
+  readonly transitions?: readonly PendingTransition[];
 }
 
 export type EtcdObservation =
@@ -584,6 +588,7 @@ export interface KubernetesNodeObservation {
   /** The image that the node ran when its last upgrade began. */
   readonly upgradedFrom?: EarlierImage;
   readonly grubFallback?: GrubFallback;
+  readonly aftereffects?: AftereffectRecord;
   /** The address and boot id recorded before an address change. */
   readonly formerPlace?: PreviousAddress;
   /** The keys of taints that block scheduling, without Kubernetes' own condition taints. */

@@ -20,14 +20,21 @@ export interface KernelParam {
   /** `proc.sys.net.ipv4.ip_forward` */
   readonly id: string;
   readonly current: string;
+  /** The file's text before Talos first wrote it. Talos writes that back when the setting goes. */
+  readonly original?: string;
   readonly isUnsupported: boolean;
 }
 
 export const kernelParamKind: ResourceKind<KernelParam> = defineKind({
   namespace: 'runtime',
   type: 'KernelParamStatuses.runtime.talos.dev',
-  schema: z.object({ current: text, unsupported: flag }),
-  map: ({ current, unsupported }, { id }) => ({ id, current, isUnsupported: unsupported }),
+  schema: z.object({ current: text, default: text, unsupported: flag }),
+  map: (spec, { id }) => ({
+    id,
+    current: spec.current,
+    ...(spec.default !== '' && { original: spec.default }),
+    isUnsupported: spec.unsupported,
+  }),
 });
 
 /** Numbers are lower-case hexadecimal without `0x`. */

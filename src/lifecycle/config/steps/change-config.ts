@@ -66,6 +66,7 @@ import type { ConfigChanges, NodeStep, Step, Texts } from '../../core/step/step.
 import { requestManifestSyncConsent } from './sync-manifests.ts';
 import type { LaggingComponent } from '../../../observe/facts/not-in-effect.ts';
 import { reservationObstacles } from '../kubelet-reservations.ts';
+import { aftereffectsAt, recordAftereffects, type Restart } from '../aftereffects.ts';
 import { splitRestarts } from '../split-restarts.ts';
 
 export type ChangeStep = NodeStep<
@@ -77,6 +78,7 @@ export type ChangeStep = NodeStep<
     unreported?: Texts;
     changesManifests?: true;
     changesEndpoint?: true;
+    changesResolver?: true;
     mends?: true;
     /** The dead nodes that the restart does not wait for. */
     without?: Texts;
@@ -86,7 +88,7 @@ export type ChangeStep = NodeStep<
 export const changeConfig = defineStep<ChangeStep>({
   kind: 'change-config',
   scope: 'node',
-  reads: ['stage', 'config', 'kubernetesNode', 'nodeDrift', 'ineffective', ...RESTART_FACTS],
+  reads: ['stage', 'config', 'bootId', 'kubernetesNode', 'nodeDrift', 'ineffective', ...RESTART_FACTS],
   readsKubernetes: true,
   deadlineMs: 10 * 60_000,
   settles,
@@ -96,7 +98,7 @@ export const changeConfig = defineStep<ChangeStep>({
     isIndependent: impact === 'live',
     mayBreakAddons: true,
     precedesManifests: args.changesManifests === true,
-    ...(args.changesEndpoint && { affectsTraffic: true }),
+    ...((args.changesEndpoint ?? args.changesResolver) && { affectsTraffic: true }),
     isRoutine: true,
     sends: args.places,
     needsComponents: args.restarts,
@@ -172,7 +174,9 @@ export function planConfigChanges(draft: Draft): void {
     const waitsFor = [...new Set([...plannedStepIds(draft, after), ...before])];
     addChange(draft, { node, observed, differences, after: waitsFor });
     waves.set(wave, [...(waves.get(wave) ?? []), `change-config/${node.name}`]);
-    if (node.role === 'controlplane' || node.name === canary || isBesideDeadNode) last = `change-config/${node.name}`;
+    // Two nodes that replace their DNS pods together may leave the cluster without one.
+    const goesAlone = isBesideDeadNode || isCompletedBy('restart-dns', observed, differences);
+    if (node.role === 'controlplane' || node.name === canary || goesAlone) last = `change-config/${node.name}`;
   }
 }
 
@@ -197,9 +201,11 @@ export function configChangeSketch(draft: Draft, change: PendingChange): Sketch<
   const restarts = servicesRestartedBy(differences, node, observed);
   const isSafeRestart = restarts.length > 0 && differences.every((one) => isSafeBesideDeadNode(observed, one));
   const without = isSafeRestart ? deadNodesLeftOut(draft.input) : [];
-  const unreported = differences.filter(
-    (one) => one.effect?.kind !== 'restart' && confirmingComponent(one) === undefined,
-  );
+  const unreported = differences.filter((one) => !isConfirmed(observed, one));
+  // The edit waits for whatever its restart would wait for.
+  const needsKubelet =
+    isCompletedBy('restart-kubelet', observed, differences) &&
+    whyClusterNotReady(draft.input.cluster, draft.input.observation) === undefined;
   return {
     node: node.name,
     args: {
@@ -207,6 +213,7 @@ export function configChangeSketch(draft: Draft, change: PendingChange): Sketch<
       places: differences.flatMap(({ place }) => place ?? []),
       restarts,
       ...(differences.some((one) => confirmingComponent(one) === 'node') && { writesNode: true }),
+      ...(isCompletedBy('restart-dns', observed, differences) && { changesResolver: true }),
       ...(unreported.length > 0 && { unreported: unreported.map(shownChange) }),
       ...(node.role === 'controlplane' && differences.some(affectsTalosManifests) && { changesManifests: true }),
       ...(differences.some((one) => isEndpointChange(one) || isIssuerChange(one)) && { changesEndpoint: true }),
@@ -214,13 +221,26 @@ export function configChangeSketch(draft: Draft, change: PendingChange): Sketch<
       ...(without.length > 0 && { without }),
     },
     because: 'its running config differs from the file',
-    impact: restarts.length === 0 ? 'live' : 'restart',
+    impact: restarts.length === 0 && !needsKubelet ? 'live' : 'restart',
     preconditions: ['the node accepts the config in a dry run', 'the node has no other staged config'],
     facts: factDigests(draft, observed, ['config']),
     waitsFor: after,
     waitingFor: `the changes to be in effect on ${node.name}`,
     estimateMs: changeMs(restarts),
   };
+}
+
+function isCompletedBy(kind: Restart, observed: NodeObservation, differences: readonly ConfigDifference[]): boolean {
+  const places = differences.map(({ place }) => place);
+  return aftereffectsAt(observed, places).some((one) => one.kind === kind);
+}
+
+/** True if the step observes the change's whole effect. The kernel reports the values that Talos has set, and not those that it has taken back. */
+function isConfirmed(observed: NodeObservation, difference: ConfigDifference): boolean {
+  if (aftereffectsAt(observed, [difference.place]).length > 0) return false;
+  const component = confirmingComponent(difference);
+  if (component === 'kernel') return difference.change !== 'removed';
+  return component !== undefined || difference.effect?.kind === 'restart';
 }
 
 function changeMs(restarts: readonly string[]): number {
@@ -293,7 +313,7 @@ function judge(step: ChangeStep, observation: Observation, before?: Observation)
     return pending(`${name} to report which settings are in effect (${notInEffect.why})`);
   const restarts = step.args.restarts;
   const isFresh = before !== undefined && monotonicTime(observation) - monotonicTime(before) < CONTROLLER_DELAY_MS;
-  if (isFresh && (restarts.length > 0 || step.args.writesNode === true))
+  if (isFresh && (restarts.length > 0 || (step.args.writesNode ?? step.args.changesResolver) === true))
     return pending(`${name} to act on its new config`);
   const own = laggingSettingsOf(step, notInEffect.value, before);
   const overridden = own.find(({ overriddenPath }) => overriddenPath !== undefined);
@@ -398,7 +418,10 @@ export async function sendPlannedChanges(
   const config = withPlannedChanges(running, step, { wanted, talos, digest: context.digest, links });
   if (config === running) return;
   await refuseSilentTimeServers(node, { running, config });
-  await sendConfig(node, config, 'no-reboot', restartsApi ? () => moveVipAway(node, context) : undefined);
+  await sendConfig(node, config, 'no-reboot', async () => {
+    await recordAftereffects(step, context);
+    if (restartsApi) await moveVipAway(node, context);
+  });
 }
 
 /** Refuses unreachable time servers: the node would stay in sync for now, but hang at its next boot. */

@@ -116,9 +116,13 @@ export function ancestorsOf(steps: readonly Step[]): ReadonlyMap<string, Readonl
 
 /** True if the plan boots the step's node before the step begins, which ends what the node has staged or installed for its next boot. */
 export function followsReboot(step: Step, steps: readonly Step[]): boolean {
-  const boots = steps.filter(({ node, impact }) => node === step.node && BOOTING.has(impact));
+  const boots = steps.filter((one) => one.node === step.node && rebootsNode(one));
   const earlier = boots.length === 0 ? undefined : ancestorsOf(steps).get(step.id);
   return boots.some(({ id }) => earlier?.has(id));
+}
+
+export function rebootsNode({ impact }: Step): boolean {
+  return BOOTING.has(impact);
 }
 
 const BOOTING: ReadonlySet<Step['impact']> = new Set(['reboot', 'resize', 'upgrade', 'reinstall']);

@@ -24,8 +24,9 @@ export interface WindowInput {
 
 /** Whether the step may begin now, so that it ends while its window is open. */
 export function stepWindowState(step: Step, { cluster, observation, confirmed, now, begun }: WindowInput): WindowState {
-  const { beginsOutageMs, continuesOutage } = traitsOf(step);
-  if (begun?.has(step.node ?? '') === true || continuesOutage === true) return { kind: 'open' };
+  const { beginsOutageMs, continuesOutage, completesEdit } = traitsOf(step);
+  if (begun?.has(step.node ?? '') === true || continuesOutage === true || completesEdit === true)
+    return { kind: 'open' };
   if (beginsOutageMs !== undefined && confirmed?.has(SKIP_WINDOW) !== true) {
     const states = observation.nodes.map(({ node }) => windowStateAt(windowsOf(cluster, node), now, beginsOutageMs));
     return states.find(({ kind }) => kind === 'closed') ?? { kind: 'open' };

@@ -129,7 +129,7 @@ export function factDigests(
 /** Leaves out the fields that earlier releases did not observe, so that their saved plans stay valid. */
 function digestedValue({ facts }: NodeObservation, name: FactName): unknown {
   if (name === 'config' && facts.config.kind === 'read') {
-    const { heldBackBy: _, firewall: __, ...earlier } = facts.config.value;
+    const { heldBackBy: _, firewall: __, transitions: ____, ...earlier } = facts.config.value;
     const { differences, unwantedStored, wantedStored } = earlier;
     const summaries = (all: readonly ConfigDifference[] | undefined) => all?.map(({ content: ___, ...one }) => one);
     return {

@@ -29,6 +29,8 @@ export interface Traits {
   readonly beginsOutageMs?: number;
   /** Such an outage ends only after this step, so no window holds it, and `--node` cannot leave it out. */
   readonly continuesOutage?: boolean;
+  /** The step completes an edit that is sent, or that it waits for, so no window holds it by itself. */
+  readonly completesEdit?: boolean;
   /** The step ends an outage that an earlier run began. The pod probe must pass, since a baseline would excuse every fault. */
   readonly restoresTraffic?: boolean;
   /** The node has recovered when the step ends, so the next node need not wait for this node's later steps. */

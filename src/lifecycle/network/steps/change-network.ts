@@ -13,7 +13,13 @@ import { nodeIn, valueOf, type NodeObservation, type Observation } from '../../.
 import type { ConfigDifference } from '../../../observe/machine-config/diff.ts';
 import type { NodeSpec } from '../../../spec/model.ts';
 import { isFirewallDocument } from '../../../talos/effective/firewall.ts';
-import { changeText, consentedUnknownChanges, networkChanges, withPlannedChanges } from '../../config/index.ts';
+import {
+  changeText,
+  consentedUnknownChanges,
+  networkChanges,
+  recordAftereffects,
+  withPlannedChanges,
+} from '../../config/index.ts';
 import { isOnlyControlPlane } from '../../core/step/admissions.ts';
 import { admitWithVoters } from '../../core/step/admit-voters.ts';
 import { changeNode, renderedConfig, type OpenNode } from '../../core/step/change-node.ts';
@@ -46,7 +52,7 @@ type NetworkStep = NodeStep<ConfigChanges & RecoveryArguments & { mends?: true; 
 export const changeNetwork = defineStep<NetworkStep>({
   kind: 'change-network',
   scope: 'node-and-control-planes',
-  reads: ['stage', 'config', 'configTrial', 'etcd', 'kubernetesNode'],
+  reads: ['stage', 'config', 'bootId', 'configTrial', 'etcd', 'kubernetesNode'],
   readsKubernetes: true,
   // Includes time to wait for another node's disruption.
   deadlineMs: 30 * 60_000,
@@ -186,7 +192,7 @@ function judge(step: NetworkStep, observation: Observation, before?: Observation
   if (missing !== undefined) return missing;
   if (trial.value.isTried) return due(`${name} to keep its new ${subjectOf(step)}`);
   return done(
-    `${name} answers${isRepair(step) ? '' : ' and is healthy'}; ${step.args.hasUnknown ? 'applied, with no report of its effect' : 'in effect'}: ${step.args.changes.join(', ')}`,
+    `${name} answers${isRepair(step) ? '' : ' and is healthy'}; ${step.args.hasUnknown ? 'applied, with no report of its effect' : 'applied'}: ${step.args.changes.join(', ')}`,
   );
 }
 
@@ -246,7 +252,10 @@ export async function tryNetwork(
   context.report(
     `${node.name} tries its new ${subjectOf(step)}; unless Ichor confirms it, the node reverts in ${TRY_MS / 60_000} minutes`,
   );
-  if (step.kind === changeNetwork.kind) await leaveAliases(step, context, node, { running, next: config });
+  if (step.kind === changeNetwork.kind) {
+    await recordAftereffects(step, context);
+    await leaveAliases(step, context, node, { running, next: config });
+  }
   await tryConfig(node, (await variant?.(config)) ?? config);
   return { kind: 'accepted' };
 }

@@ -1,0 +1,27 @@
+/** What the edits of this boot have left on a node. Plans, runs and `status` all ask here. */
+import { isSameSubject, type Aftereffect } from '../../talos/aftereffects/aftereffect.ts';
+import { valueOf, type FactValues, type NodeObservation } from './observation.ts';
+
+export function aftereffectsOn({ facts }: NodeObservation): readonly Aftereffect[] {
+  const [kubernetesNode, bootId, config] = [
+    valueOf(facts.kubernetesNode),
+    valueOf(facts.bootId),
+    valueOf(facts.config),
+  ];
+  return aftereffectsIn({ kubernetesNode, bootId, config });
+}
+
+type Facts = { readonly [Name in 'kubernetesNode' | 'bootId' | 'config']?: FactValues[Name] | undefined };
+
+/** The record is written before the config is sent, so an entry whose edit is still pending does not count. */
+export function aftereffectsIn({ kubernetesNode, bootId, config }: Facts): readonly Aftereffect[] {
+  const record = kubernetesNode?.aftereffects;
+  if (record === undefined || record.bootId !== bootId) return [];
+  const pending = config?.transitions ?? [];
+  return record.entries.filter((entry) => !pending.some((one) => isSameSubject(one, entry) && one.to === entry.to));
+}
+
+/** The clauses of what stays until the next boot, each once. */
+export function stayingTexts(aftereffects: readonly Aftereffect[]): readonly string[] {
+  return [...new Set(aftereffects.flatMap(({ kind, text }) => (kind === 'stays' ? text : [])))];
+}

@@ -1,0 +1,196 @@
+/**
+ * What each memory of `change-effects.ts` keeps of a setting. Sources: siderolabs/talos v1.14.1 internal/app/machined/pkg/controllers, named at
+ * each entry. The scenarios `laws` and `single-laws` hold them against real nodes.
+ */
+import { optional } from '../../base/record.ts';
+import type { Memory } from '../change-effects.ts';
+import { listAt, mapAt, textAt, textsAt, valueAt } from '../effective/accessors.ts';
+import { documentsOf, type ConfigDocuments } from '../effective/documents.ts';
+import { effectiveConfig, type EffectiveConfig } from '../effective/effective-config.ts';
+import { kernelValues } from '../effective/kernel-values.ts';
+import { describeSelector } from '../effective/links.ts';
+import { isSameSubject, type Aftereffect, type Consequence, type Transition } from './aftereffect.ts';
+import { kernelConsequences } from './kernel.ts';
+
+export interface ReadConfig extends ConfigDocuments {
+  readonly documents: readonly unknown[];
+  readonly effective: EffectiveConfig;
+}
+
+export function readDocuments(documents: readonly unknown[]): ReadConfig {
+  return { ...documentsOf(documents), documents, effective: effectiveConfig(documents) };
+}
+
+type Values = Iterable<readonly [key: string, value: string | undefined]>;
+
+interface Behaviour {
+  values(config: ReadConfig): Values;
+  /** Its values may be secret. */
+  readonly isHidden?: true;
+  /** Adds what only both configs tell, or drops a transition that changes nothing. */
+  refine?(transition: Transition, before: ReadConfig, after: ReadConfig): Transition | undefined;
+  /** `from` is the value that the node runs with. */
+  consequences(transition: Transition): readonly Consequence[];
+}
+
+const NFS_FILE = 'nfsmount.conf';
+const HOST_RESOLVER = 'the resolver of the host';
+
+const BEHAVIOURS: Readonly<Record<Memory, Behaviour>> = {
+  kernel: { values: ({ documents }) => kernelValues(documents), consequences: kernelConsequences },
+  // Talos loads a module once, and never unloads it (runtime/kernel_module_spec.go).
+  module: {
+    isHidden: true,
+    values: ({ legacy, all }) =>
+      [...listAt(legacy, 'machine', 'kernel', 'modules'), ...all('KernelModuleConfig')].map((one) => [
+        (textAt(one, 'name') ?? '').replaceAll('-', '_'),
+        textsAt(one, 'parameters').join(' '),
+      ]),
+    consequences: ({ key, from = '', to = from, isUnloaded }) =>
+      isUnloaded === true || from === to ? [] : [stays(`the loaded module ${key} keeps its old parameters`)],
+  },
+  // Talos sets an MTU only if the config has one, and deletes the links that it has created (network/link_spec.go).
+  link: {
+    values: ({ effective }) =>
+      effective.links.map(({ selector, mtu }) => [describeSelector(selector), mtu?.toString()]),
+    refine(transition, before, after) {
+      const link = before.effective.links.find(({ selector }) => describeSelector(selector) === transition.key);
+      if (link === undefined || transition.to !== undefined) return transition;
+      const successor = after.effective.links.find(
+        ({ selector, addresses }) =>
+          describeSelector(selector) === transition.key || addresses.some((one) => link.addresses.includes(one)),
+      );
+      return successor?.mtu !== undefined || (link.isVirtual && successor === undefined) ? undefined : transition;
+    },
+    consequences: ({ key, from, to }) =>
+      to !== undefined || from === '1500'
+        ? []
+        : [stays(`link ${key} keeps the MTU ${from}`, 'To change it now, write `mtu: 1500` for that link.')],
+  },
+  // Talos sets what the document has, and restores nothing (network/ethernet_spec.go).
+  card: {
+    values: ({ all }) =>
+      all('EthernetConfig').flatMap((card) =>
+        ['features', 'rings', 'channels'].flatMap((group) =>
+          Object.entries(mapAt(card, group)).map(
+            ([name, value]) => [`${textAt(card, 'name')} ${group}.${name}`, String(value)] as const,
+          ),
+        ),
+      ),
+    consequences({ key, from, to }) {
+      if (to !== undefined) return [];
+      const [link, setting] = key.split(' ');
+      const value = from === 'true' || from === 'false' ? `\`${setting}: ${from === 'false'}\`` : 'the wanted value';
+      return [
+        stays(`link ${link} keeps ${setting}: ${from}`, `To change it now, write ${value} in its EthernetConfig.`),
+      ];
+    },
+  },
+  // Talos runs the new rules on all devices, which undoes nothing (files/udev.go).
+  udev: {
+    isHidden: true,
+    values: ({ legacy, one }) =>
+      [...textsAt(legacy, 'machine', 'udev', 'rules'), ...textsAt(one('UdevRulesConfig'), 'rules')].map((rule) => [
+        rule,
+        'on',
+      ]),
+    consequences: ({ to }) => (to === undefined ? [stays('devices keep what a former udev rule has set')] : []),
+  },
+  // Talos replaces the file, and the kubelet's mount keeps the old one (files/etcfile.go, system/services/kubelet.go).
+  etcFile: {
+    isHidden: true,
+    values: ({ all }) => all('EtcFileConfig').map((file) => [textAt(file, 'name') ?? '', JSON.stringify(file)]),
+    refine: (transition, ...configs) =>
+      configs.some(({ effective }) => effective.host.files.includes(`/etc/${transition.key}`))
+        ? { ...transition, isMounted: true }
+        : transition,
+    consequences: ({ key }) => (key === NFS_FILE ? [{ kind: 'restart-kubelet', text: `/etc/${NFS_FILE}` }] : []),
+  },
+  // A pod gets a copy of this resolv.conf when it starts (network/etcfile.go).
+  podResolver: {
+    values: ({ legacy, one, effective }) => [
+      ['name servers', effective.kubernetes.forwardsDnsToHost ? HOST_RESOLVER : effective.nameservers.join(', ')],
+      [
+        'search domains',
+        [
+          ...textsAt(legacy, 'machine', 'network', 'searchDomains'),
+          ...textsAt(one('ResolverConfig'), 'searchDomains', 'domains'),
+        ].join(', '),
+      ],
+    ],
+    consequences: ({ key }) =>
+      key === 'search domains'
+        ? [podsKeep('running pods keep their old search domains')]
+        : [
+            { kind: 'restart-dns', text: 'the new name servers' },
+            podsKeep('running pods with `hostNetwork` or `dnsPolicy: Default` keep their old name servers'),
+          ],
+  },
+  kubelet: {
+    values: ({ effective: { kubernetes } }) => [
+      ['clusterDNS', kubernetes.clusterDns?.join(', ')],
+      ['node-labels', kubernetes.parts.kubelet.args['node-labels']?.join()],
+    ],
+    consequences: ({ key }) =>
+      key === 'clusterDNS'
+        ? [podsKeep('running pods keep their old `clusterDNS`')]
+        : [
+            {
+              kind: 'needs-registration',
+              text: 'the kubelet reads `node-labels` only when it registers, so the labels of the Node stay as they are',
+              instead: 'Write labels under `labels:`. `ichor kubectl -- label node NODE KEY-` removes an old one.',
+            },
+          ],
+  },
+  containers: {
+    isHidden: true,
+    values: ({ legacy, one }) => {
+      const spec =
+        valueAt(legacy, 'machine', 'baseRuntimeSpecOverrides') ?? one('CRIBaseRuntimeSpecConfig')['overrides'];
+      return [['base runtime spec', spec === undefined ? undefined : JSON.stringify(spec)]];
+    },
+    consequences: () => [podsKeep('running containers keep the old base runtime spec')],
+  },
+};
+
+export const MEMORIES: readonly Memory[] = Object.keys(BEHAVIOURS).filter((name): name is Memory => name in BEHAVIOURS);
+
+/** The remembered values that differ between two configs. `hide` makes a digest. */
+export function transitionsOf(
+  memory: Memory,
+  [before, after]: readonly [ReadConfig, ReadConfig],
+  hide: (value: string) => string,
+): readonly Transition[] {
+  const behaviour = BEHAVIOURS[memory];
+  const [was, is] = [new Map(behaviour.values(before)), new Map(behaviour.values(after))];
+  const shown = (value: string | undefined): string | undefined => (value && behaviour.isHidden ? hide(value) : value);
+  return [...new Set([...was.keys(), ...is.keys()])].flatMap((key) => {
+    if (was.get(key) === is.get(key)) return [];
+    const transition = {
+      memory,
+      key: memory === 'udev' ? hide(key) : key,
+      ...optional('from', shown(was.get(key))),
+      ...optional('to', shown(is.get(key))),
+    };
+    return (behaviour.refine === undefined ? transition : behaviour.refine(transition, before, after)) ?? [];
+  });
+}
+
+/** `earlier` are the aftereffects of this boot's earlier edits. An edit back to a value that the node has kept leaves nothing. */
+export function aftereffectsOf(transition: Transition, earlier: readonly Aftereffect[] = []): readonly Aftereffect[] {
+  const { memory, key, to } = transition;
+  const kept = earlier.find((one) => one.kind === 'stays' && isSameSubject(one, transition));
+  // A module keeps its first parameters through any number of edits. Pods that started since have the value in between.
+  const from = kept !== undefined && memory === 'module' ? kept.from : transition.from;
+  const { from: _, ...rest } = transition;
+  const values = { memory, key, ...optional('from', from), ...optional('to', to) };
+  return BEHAVIOURS[memory].consequences({ ...rest, ...values }).map((one) => ({ ...one, ...values }));
+}
+
+function stays(text: string, instead?: string): Consequence {
+  return { kind: 'stays', text, ...optional('instead', instead) };
+}
+
+function podsKeep(text: string): Consequence {
+  return stays(text, 'A pod that is created anew gets the new value.');
+}
