@@ -61,6 +61,7 @@ import { singleBond } from './vm-bond.ts';
 import { longRun } from '../long-run/long-run.ts';
 import { limitedAccess } from './access.ts';
 import { firstMonth } from '../first-month/first-month.ts';
+import { laws, singleLaws } from '../laws/laws.ts';
 import { argoCd } from '../argocd/argocd.ts';
 
 export const SCENARIOS: readonly Scenario[] = [
@@ -124,6 +125,7 @@ export const SCENARIOS: readonly Scenario[] = [
 
   deadNode,
 
+  laws,
   readBacks,
   killedBringUp,
   rotateAll,
@@ -176,6 +178,7 @@ export const SCENARIOS: readonly Scenario[] = [
   singleMinor,
   singleMinorRollback,
   singleBond,
+  singleLaws,
   memberMinor,
   memberMinorRollback,
 

@@ -1,0 +1,18 @@
+/** The rows of `change-effects.ts` that promise no reboot, and that no sample tries. Their effect was only read in Talos' source. */
+
+export const ONLY_READ: readonly string[] = `
+  BGPInstanceConfig BondConfig CRIBaseRuntimeSpecConfig ContainerConfig DHCPv4Config DHCPv6Config DiscoveryServiceConfig
+  DummyLinkConfig EventSinkConfig FilesystemScrubConfig FilesystemTrimConfig HCloudVIPConfig HTTPProbeConfig ImageCacheConfig
+  ImageVerificationConfig KernelModuleConfig KubeAPIServerCAConfig.acceptedCAs KubeAPIServerConfig.apiPort KubeAuthorizerConfig
+  KubeClusterConfig KubeClusterConfig.endpoint KubeCredentialProviderConfig KubePrismConfig KubeServiceAccountConfig.accepted
+  KubeServiceAccountConfig.issuer.issuerURL KubeSpanConfig KubeSpanEndpointsConfig KubeStaticPodConfig KubeTalosAPIAccessConfig
+  Layer2VIPConfig LinkAliasConfig NetworkDefaultActionConfig OOMConfig PCIDriverRebindConfig RoutingRuleConfig SideroLinkConfig
+  TCPProbeConfig TrustedRootsConfig UdevRulesConfig VRFConfig VethConfig WatchdogTimerConfig WireguardConfig cluster.acceptedCAs
+  cluster.adminKubeconfig cluster.allowSchedulingOnControlPlanes cluster.allowSchedulingOnMasters cluster.clusterName
+  cluster.controlPlane cluster.discovery cluster.externalCloudProvider debug machine.acceptedCAs machine.baseRuntimeSpecOverrides
+  machine.controlPlane machine.controlPlane.controllerManager machine.controlPlane.scheduler machine.features.imageCache
+  machine.features.kubePrism machine.features.nodeAddressSortAlgorithm machine.logging machine.network
+  machine.registries.config.*.auth machine.time
+`
+  .trim()
+  .split(/\s+/);
