@@ -50,6 +50,11 @@ export function isBeyondTables(talos: string): boolean {
   return compareVersions(talos, releaseWithTables(talos).patch) > 0;
 }
 
+/** True if Ichor has the tables of this version's own minor, if only those of an earlier patch release. */
+export function isOfKnownMinor(talos: string): boolean {
+  return minorOf(talos) === releaseWithTables(talos).minor;
+}
+
 /** A version that stands for any future patch release of a minor, for reading configs without refusing unknown settings. */
 export function futurePatchOf(talos: string): string {
   return `v${minorOf(talos)}.9999`;

@@ -72,8 +72,11 @@ export function withDeferredWarnings(
   flags: { readonly output: string; readonly verbose: boolean },
   { appliesFile = false } = {},
 ): IchorContext {
-  const printsAtOnce = ({ rule }: Finding): boolean =>
-    flags.verbose || flags.output !== 'text' || (appliesFile && RULES.get(rule)?.consequence === 'no-effect');
+  const printsAtOnce = ({ rule, failsCheck }: Finding): boolean =>
+    failsCheck === true ||
+    flags.verbose ||
+    flags.output !== 'text' ||
+    (appliesFile && RULES.get(rule)?.consequence === 'no-effect');
   return { fileWarnings: { printsAtOnce, found: [] }, ...context };
 }
 

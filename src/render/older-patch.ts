@@ -7,7 +7,7 @@ import { isAtLeastMinor } from '../catalog/version.ts';
 import { IchorError } from '../base/errors.ts';
 import type { NodeSpec, Patch } from '../spec/model.ts';
 import { divideByRole } from '../talos/migrate/by-role.ts';
-import { migrateConfig } from '../talos/migrate/migrate.ts';
+import { migrateConfig, type MigrationNotice } from '../talos/migrate/migrate.ts';
 import { excludesField } from '../talos/validate/rules/conflicts.ts';
 import type { ConfigDocument } from '../talos/values/document.ts';
 import type { WriteContext } from '../talos/values/write.ts';
@@ -28,11 +28,17 @@ export interface MovedField {
 /** Decides whether to write a field as a document, if Talos accepts both formats. Undefined treats the field like the rest of its patch. */
 export type FormChoice = (field: MovedField) => boolean | undefined;
 
+interface Conversion {
+  readonly asDocument?: FormChoice | undefined;
+  /** Gets each setting that the conversion drops. */
+  readonly onLoss?: (loss: MigrationNotice) => void;
+}
+
 interface MigratedPatch {
   readonly text: string;
   readonly fields: readonly MovedField[];
-  /** Paths of the fields that lose data when migrated to documents. */
-  readonly lossy: readonly string[];
+  /** The settings that the documents lack. */
+  readonly losses: readonly MigrationNotice[];
   readonly hasControlPlaneDocuments: boolean;
 }
 
@@ -59,13 +65,13 @@ export class OlderPatches {
     index: number,
     { role, patches }: Pick<NodeSpec, 'role' | 'patches'>,
     baseDocuments: readonly ConfigDocument[],
-    asDocument?: FormChoice,
+    options: Conversion = {},
   ): string | undefined {
     const patch = patches[index];
     if (patch === undefined || patch.text === '') return undefined;
     if (!isAtLeastMinor(this.#context.minor, FIRST_DOCUMENT_MINOR)) return patch.text;
     const hasFields = patchedValues({ patches: [patch] }).some(({ kind }) => kind === 'v1alpha1');
-    const text = hasFields ? this.#convert(patch, { role, patches }, baseDocuments, asDocument) : patch.text;
+    const text = hasFields ? this.#convert(patch, { role, patches }, baseDocuments, options) : patch.text;
     // A worker ignores the legacy API server fields, but rejects the equivalent documents.
     const isDivided = role === 'worker' && (hasFields || patch.origin.layer.kind !== 'node');
     const { all, controlPlanes } = isDivided ? divideByRole(text) : { all: text, controlPlanes: '' };
@@ -77,13 +83,14 @@ export class OlderPatches {
     patch: Patch,
     { role, patches }: Pick<NodeSpec, 'role' | 'patches'>,
     baseDocuments: readonly ConfigDocument[],
-    asDocument?: FormChoice,
+    { asDocument, onLoss }: Conversion,
   ): string {
     const text = adaptLegacyFields(patch.text, baseDocuments, this.#context);
     // A deletion in any patch signals that the user wants to keep the legacy fields wherever Talos accepts them.
     const hasDeletions = deletesAnything({ patches });
     const deleted = deletedKinds({ patches });
-    const { fields, lossy } = this.#read(text, []);
+    const { fields, losses } = this.#read(text, []);
+    const lossy = losses.map(({ path }) => path).filter((path) => PARTLY_MIGRATED_FIELDS.includes(path));
     const present = baseDocuments.map(({ documentKind }) => documentKind);
     const isTargetKept = ({ kinds }: MovedField): boolean => !kinds.some((kind) => deleted.includes(kind));
     const isReplaced = (field: MovedField): boolean =>
@@ -109,7 +116,12 @@ export class OlderPatches {
     const unmigrated = fields
       .filter((one) => !(asDocument?.(one) ?? (isMigrated || isReplaced(one) || isRefused(one) || isOverridden(one))))
       .map(({ path }) => path);
-    return unmigrated.length === fields.length ? text : this.#read(text, unmigrated).text;
+    if (unmigrated.length === fields.length) return text;
+    const migrated = this.#read(text, unmigrated);
+    // A worker ignores the fields of the control plane.
+    for (const loss of migrated.losses)
+      if (role === 'controlplane' || !loss.path.startsWith('cluster.apiServer')) onLoss?.(loss);
+    return migrated.text;
   }
 
   #read(text: string, except: readonly string[]): MigratedPatch {
@@ -136,11 +148,11 @@ function migratePatch(text: string, talos: string, except: readonly string[]): M
         kinds: documents.map((title) => title.split(' ')[0] ?? ''),
       })),
       hasControlPlaneDocuments: divideByRole(newer).controlPlanes !== '',
-      lossy: notices.map(({ path }) => path).filter((path) => PARTLY_MIGRATED_FIELDS.includes(path)),
+      losses: notices.filter(({ isLoss }) => isLoss),
     };
   } catch (reason) {
     // An invalid patch is reported later, when it is applied.
-    if (reason instanceof IchorError) return { text, fields: [], lossy: [], hasControlPlaneDocuments: false };
+    if (reason instanceof IchorError) return { text, fields: [], losses: [], hasControlPlaneDocuments: false };
     throw reason;
   }
 }

@@ -3,6 +3,7 @@
  * for the life of the renderer. Each node's config is the same as if it were rendered alone.
  */
 import { IchorError, messageOf } from '../base/errors.ts';
+import type { MigrationNotice } from '../talos/migrate/migrate.ts';
 import type { Cluster, NodeSpec, Patch } from '../spec/model.ts';
 import type { FeatureGate } from '../catalog/features/feature.ts';
 import { gatesOf, type ResolvedFeature } from '../spec/node-features.ts';
@@ -45,6 +46,8 @@ export interface RenderedNode {
   /** The settings of the whole config. */
   readonly effective: EffectiveConfig;
   readonly warnings: readonly string[];
+  /** The settings of old patches that their conversion to documents has dropped. */
+  readonly losses?: readonly MigrationNotice[];
   /** Reports settings that are newer than this Ichor and are passed through unchecked. */
   readonly notices: readonly ConfigFinding[];
   /** Returns the settings that the node's image depends on, in the config format of `talos`. They contain secrets. */
@@ -125,12 +128,15 @@ class TalosRenderer {
         withSettingErrors(this.#input.cluster, node, setting, () => this.#composeSetting(setting)),
       ),
     );
-    const warnings: string[] = [];
+    const [warnings, losses]: [string[], MigrationNotice[]] = [[], []];
     const steps: ConfigSnapshot[] = [{ source: 'the keys of this file', documents: typed }];
     const prepared = { role: node.role, patches: this.#olderPatches.prepare(filledPatches(node, this.#variables)) };
     for (const [index, patch] of node.patches.entries()) {
       const patched = withPatchErrors(patch, node, () => {
-        const text = this.#olderPatches.adaptForNode(index, prepared, typed, asDocument);
+        const text = this.#olderPatches.adaptForNode(index, prepared, typed, {
+          asDocument,
+          onLoss: (one) => void losses.push(one),
+        });
         if (text === undefined) return { documents: typed, warnings: [] };
         const loaded = this.#loadPatch(text, patch);
         if (loaded.kind === 'json' && typed.length > 1)
@@ -165,6 +171,7 @@ class TalosRenderer {
         return effectiveConfig(plainDocuments(all, writeContext).map(({ value }) => value));
       },
       warnings,
+      losses,
       imageNeeds: (talos) => imageNeeds({ ...this.#input, node, image }, talos),
     };
   }

@@ -3,7 +3,8 @@
  * placeholders. Each finding points to where the value was set.
  */
 import type { SourcePosition } from '../base/errors.ts';
-import type { RuleId } from '../reference/rules/rules.ts';
+import { optional } from '../base/record.ts';
+import { byRule, type RuleId } from '../reference/rules/rules.ts';
 import type { Finding } from '../spec/finding.ts';
 import { createPatchReader } from '../spec/patch-facts.ts';
 import { mayBeUnfilled, unfilledFinding, findUnfilledValues } from '../spec/unfilled.ts';
@@ -31,7 +32,17 @@ export function verifyNode(input: RenderInput, rendered: RenderedNode): readonly
     ),
     ...toFindings(doubtsIn(verdict), 'warning', 'newer-than-ichor'),
     ...findUnfilledPlaceholders(input, rendered, places),
+    ...lostSettings(input, rendered, places),
   ];
+}
+
+function lostSettings({ node }: RenderInput, { losses = [] }: RenderedNode, places: SourceLocator): readonly Finding[] {
+  return losses.map(({ path, message }) => ({
+    ...byRule('patch-setting-dropped'),
+    node: node.name,
+    message: `\`${node.name}\` (Talos ${node.talos}): ${path}: ${message}`,
+    ...optional('where', places.inPatch({ kind: 'v1alpha1' }, path.split('.'))),
+  }));
 }
 
 /** What Ichor's tables object to in a config for a later Talos, whose own validation decides. `input` only has to locate the values. */
@@ -53,6 +64,7 @@ function findingsMaker(input: RenderInput, places: SourceLocator) {
       node: input.node.name,
       ...messageAndHint(finding, input),
       ...places.of(finding),
+      ...(finding.isMistake && { failsCheck: true }),
     }));
 }
 
@@ -128,14 +140,14 @@ class SourceLocator {
     for (let length = path.length; length >= 0; length -= 1) {
       const setter = findSourceLayer(this.#replay, document, path.slice(0, length));
       if (setter === undefined) continue;
-      if (setter.kind === 'patch') return this.#locateInPatch(document, path) ?? setter.origin.where;
+      if (setter.kind === 'patch') return this.inPatch(document, path) ?? setter.origin.where;
       return setter.kind === 'spec' ? setter.origin?.where : undefined;
     }
     return undefined;
   }
 
   /** Finds the exact line within the patch. */
-  #locateInPatch(document: DocumentName, path: Path): SourcePosition | undefined {
+  inPatch(document: DocumentName, path: Path): SourcePosition | undefined {
     const { documents } = createPatchReader()(this.#input.node);
     const same = documents.filter(({ kind, name }) => kind === document.kind && name === document.name);
     return same

@@ -21,6 +21,8 @@ export interface Finding {
   readonly accepted?: string;
   /** The affected add-on, if any: `cni`, `gitops` or a feature. */
   readonly addon?: string;
+  /** `ichor check` reports this warning as an error, unless it is accepted. Runs leave the verdict to the node. */
+  readonly failsCheck?: true;
   /** When the predicted failure is certain. Absent if the step may work. */
   readonly certain?: Certainty;
   /** The ids of the steps that would fail or be refused. Unless a window holds them, the plan has no steps, and its run ends before any change. */

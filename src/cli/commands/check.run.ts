@@ -32,7 +32,7 @@ export async function runCheck(this: IchorContext, flags: CheckFlags): Promise<v
   const ofGitOps = cluster === undefined || hasErrors(inFile) ? [] : await gitOpsFindings(this, cluster);
   const offline = framed(ofGitOps.filter((one) => !ofMachines.some(({ message }) => message === one.message)));
   const found = [...inFile, ...offline, ...markAccepted(cluster ?? {}, ofMachines)];
-  const findings = [...found, ...framed(findUnusedAcceptEntries(cluster, found, live))];
+  const findings = [...found.map(withCheckSeverity), ...framed(findUnusedAcceptEntries(cluster, found, live))];
   const isBad = hasErrors(findings) || (flags.strict && findings.some((finding) => finding.severity === 'warning'));
   if (flags.output === 'json') {
     printJson(this, { file, ok: !isBad, findings, ...(live === undefined ? {} : { nodes: live.nodes }) });
@@ -48,6 +48,10 @@ export async function runCheck(this: IchorContext, flags: CheckFlags): Promise<v
   }
   if (isBad) throw new Exit(1);
   if (live?.nodes.some(({ reached }) => reached.kind === 'unreachable') === true) throw new Exit(5);
+}
+
+function withCheckSeverity(finding: Finding): Finding {
+  return finding.failsCheck === true && !isAccepted(finding) ? { ...finding, severity: 'error' } : finding;
 }
 
 /** Finds unused `accept` entries. An error or unreachable node can hide a warning, so entries are not reported in those cases. */

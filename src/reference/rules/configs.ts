@@ -126,6 +126,12 @@ export const CONFIG_RULES = {
     'Check the spelling against the documentation of that release, then accept the finding.',
     { breaks: ['install', 'config', 'volume'] },
   ],
+  'patch-setting-dropped': [
+    'warning',
+    'A patch in the old form has a setting that its Talos has no document for, so the config lacks it.',
+    'Write the setting as the finding says, or delete it.',
+    'no-effect',
+  ],
   'patch-encrypted': [
     'error',
     'A patch file is encrypted with SOPS, and Ichor does not decrypt patches.',

@@ -3,7 +3,8 @@ import { kubeletConfigProblem } from '../../catalog/kubelet-config.ts';
 import { apiRemovedIn, runtimeConfigVersions } from '../../catalog/kubernetes-apis.ts';
 import { argumentProblem, gateRemovedIn, type KubernetesComponent } from '../../catalog/kubernetes-arguments.ts';
 import type { EffectiveComponent } from '../../talos/effective/kubernetes.ts';
-import { mapAt } from '../../talos/effective/accessors.ts';
+import type { EffectiveConfig } from '../../talos/effective/effective-config.ts';
+import { listAt, mapAt, textAt } from '../../talos/effective/accessors.ts';
 import type { Finding } from '../finding.ts';
 import type { NodeSpec } from '../model.ts';
 import { isRefusedToKubelets } from './registration.ts';
@@ -26,31 +27,32 @@ const COMPONENTS = ['kubelet', 'apiServer', 'controllerManager', 'scheduler'] as
 
 function checkComponents(cluster: ConfiguredCluster): readonly Finding[] {
   return cluster.nodes.flatMap((node) => {
-    const components = cluster.configOf(node)?.kubernetes.parts;
-    if (components === undefined) return [];
+    const config = cluster.configOf(node);
+    if (config === undefined) return [];
     const own = node.role === 'controlplane' ? COMPONENTS : (['kubelet'] as const);
     return own.flatMap((component) =>
-      problemsOf(node, component, components[component]).map(({ argument, message, isCertain = true }) =>
-        findingIn(
-          cluster,
-          {
-            severity: isCertain ? 'error' : 'warning',
-            rule: 'argument-refused',
-            message: `${COMPONENT_INFO[component].name} of \`${node.name}\` ${isCertain ? 'does' : 'will most likely'} not start with ${message}`,
-            hint: 'Correct or remove the setting in the patch.',
-            node: node.name,
-          },
-          {
-            node,
-            config: [
-              [...COMPONENT_INFO[component].path, 'extraArgs', argument],
-              [...COMPONENT_INFO[component].path, 'extraConfig', argument],
-              ['extraArgs', argument],
-              ['config', argument],
-            ],
-            spec: [['nodes', node.name]],
-          },
-        ),
+      [...problemsOf(node, component, config.kubernetes.parts[component]), ...unseenFiles(component, config)].map(
+        ({ argument, message, hint, isCertain = true }) =>
+          findingIn(
+            cluster,
+            {
+              severity: isCertain ? 'error' : 'warning',
+              rule: 'argument-refused',
+              message: `${COMPONENT_INFO[component].name} of \`${node.name}\` ${isCertain ? 'does' : 'will most likely'} not start with ${message}`,
+              hint: hint ?? 'Correct or remove the setting in the patch.',
+              node: node.name,
+            },
+            {
+              node,
+              config: [
+                [...COMPONENT_INFO[component].path, 'extraArgs', argument],
+                [...COMPONENT_INFO[component].path, 'extraConfig', argument],
+                ['extraArgs', argument],
+                ['config', argument],
+              ],
+              spec: [['nodes', node.name]],
+            },
+          ),
       ),
     );
   });
@@ -59,6 +61,7 @@ function checkComponents(cluster: ConfiguredCluster): readonly Finding[] {
 interface ComponentProblem {
   readonly argument: string;
   readonly message: string;
+  readonly hint?: string;
   /** False if the component will probably, but not certainly, fail to start. Defaults to true. */
   readonly isCertain?: boolean;
 }
@@ -85,6 +88,26 @@ function problemsOf(
   });
   const own = component === 'kubelet' ? [...labelProblems(args['node-labels']), ...settingProblems(config, talos)] : [];
   return [...argumentProblems, ...gates, ...apiProblems(args['runtime-config'] ?? [], kubernetes), ...own];
+}
+
+/** The host folders that Talos mounts into the static pods by itself (k8s/internal/k8stemplates). */
+const MOUNTED_BY_TALOS = ['/var/log/audit/kube', '/var/run/kubernetes'];
+
+/** A static pod sees a file of the host only through `extraVolumes`. */
+function unseenFiles(component: KubernetesComponent, config: EffectiveConfig): readonly ComponentProblem[] {
+  if (component === 'kubelet') return [];
+  return Object.entries(config.kubernetes.parts[component].args).flatMap(([argument, [path = ''] = []]) => {
+    if (!/-(file|config|kubeconfig)$/.test(argument) || !/^\/(var|etc\/kubernetes)\//.test(path)) return [];
+    const mounts = (config.documents?.() ?? []).flatMap((one) => listAt(one, 'cluster', component, 'extraVolumes'));
+    const folders = [...MOUNTED_BY_TALOS, ...mounts.flatMap((mount) => textAt(mount, 'mountPath') ?? [])];
+    if (folders.some((folder) => `${path}/`.startsWith(folder.replace(/\/?$/, '/')))) return [];
+    return {
+      argument,
+      message: `the argument \`${argument}\`: its pod does not see ${path}`,
+      hint: `Mount the file with \`cluster.${component}.extraVolumes\`. The documents of Talos 1.14 have no such mounts.`,
+      isCertain: false,
+    };
+  });
 }
 
 function apiProblems(values: readonly string[], kubernetes: string): readonly ComponentProblem[] {

@@ -3,9 +3,9 @@
  * and validation checks their meaning.
  */
 import { IchorError, messageOf } from '../../base/errors.ts';
-import { fieldsOf } from '../../base/record.ts';
+import { optional, fieldsOf } from '../../base/record.ts';
 import { nearest } from '../../catalog/nearest.ts';
-import { isBeyondTables } from '../../catalog/versions.ts';
+import { isOfKnownMinor, isBeyondTables } from '../../catalog/versions.ts';
 import { documentOnlyKeys, isEtcdKind, supportsEtcdDocuments } from '../etcd-documents.ts';
 import { assemble } from '../values/assemble.ts';
 import { contextFor, LEGACY_KIND, readRoot, textAt } from '../values/document.ts';
@@ -20,6 +20,7 @@ import { parseDocuments } from '../yaml/parse.ts';
 import { plainValue } from '../yaml/plain.ts';
 import type { ConfigFinding, DocumentIdentity } from './finding.ts';
 import { positionAt } from './position.ts';
+import { mistakeIn, olderKeyHint } from './mistaken-keys.ts';
 import { unknownKeys } from './unknown-keys.ts';
 
 export interface DecodedDocument {
@@ -120,6 +121,7 @@ function problemsOf(root: YamlNode, reason: unknown, context: ReadContext): read
     path,
     message: `${identity.kind} of Talos ${context.minor} has no key ${JSON.stringify(key)} here`,
     ...(nearest === undefined ? {} : { hint: `Did you mean ${nearest}?` }),
+    ...optional('hint', olderKeyHint(context.table, identity.kind, path)),
     position: positionAt(target, path),
   }));
 }
@@ -142,6 +144,7 @@ function noticesIn(
     path,
     message: `Ichor does not know ${what} ${identity.kind} of Talos ${talos}: it is passed through unchecked`,
     ...(suggestion !== undefined && suggestion !== identity.kind && { hint: `Did you mean ${suggestion}?` }),
+    ...(isOfKnownMinor(talos) && mistakeIn(context.table, identity.kind, path, suggestion)),
     position: positionAt(root, path),
   });
   if (document.kind === 'unknown') {

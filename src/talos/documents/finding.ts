@@ -10,6 +10,8 @@ export interface ConfigFinding {
   readonly hint?: string;
   /** The finding is based on the rules of an older Talos release, so the node's newer release may accept the setting. */
   readonly isByOlderRules?: true;
+  /** No patch release of the tables' minor is likely to accept this. */
+  readonly isMistake?: true;
   /** The v1alpha1 field that conflicts with this setting. One of the two must be removed. */
   readonly clash?: readonly (string | number)[];
   /** The 1-based position of the value, or of its nearest existing parent. */

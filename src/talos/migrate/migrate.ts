@@ -55,6 +55,8 @@ export interface MigrationNotice {
   readonly path: string;
   readonly line: number;
   readonly message: string;
+  /** The result lacks a setting that had an effect. */
+  readonly isLoss?: true;
 }
 
 export interface Migration {
@@ -235,6 +237,7 @@ class Migrator {
       return;
     }
     for (const message of outcome.notices ?? []) this.#notices.push({ path, line, message });
+    for (const message of outcome.losses ?? []) this.#notices.push({ path, line, message, isLoss: true });
     if (outcome.stays === true) return;
     const documents = outcome.targets.map((one) => this.#place(one));
     removed.push({ found, documents });

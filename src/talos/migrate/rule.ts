@@ -26,6 +26,8 @@ export interface FoundField {
 export interface RuleOutcome {
   readonly targets: readonly Target[];
   readonly notices?: readonly string[];
+  /** Like `notices`, for a setting that goes although it changed what the node does. */
+  readonly losses?: readonly string[];
   /** The field stays where it is: there is no successor, or a person has to decide. */
   readonly stays?: true;
 }

@@ -29,7 +29,23 @@ function apiServerArguments({ node, plain }: FoundField): RuleOutcome {
       ...(rest === undefined ? [] : [target('KubeAPIServerConfig', { extraArgs: rest })]),
     ],
     notices,
+    losses: droppedArguments(given, gone),
   };
+}
+
+const CARRIED = /^oidc-(issuer-url|client-id|(username|groups)-(claim|prefix)|required-claim)$/;
+
+/** The consumed arguments that the authentication config does not carry. */
+function droppedArguments(given: Arguments, gone: ReadonlySet<string>): readonly string[] {
+  return [...gone].flatMap((name) => {
+    const value = given.get(name)?.at(-1) ?? '';
+    if (!name.startsWith('oidc-') || CARRIED.test(name) || value === '') return [];
+    if (name === 'oidc-ca-file')
+      return `${name} is dropped: put the text of ${value} into jwt[0].issuer.certificateAuthority of the KubeAuthenticationConfig`;
+    return name === 'oidc-signing-algs'
+      ? `${name} is dropped: structured authentication accepts every asymmetric algorithm`
+      : `${name} is dropped: the KubeAuthenticationConfig has no such setting`;
+  });
 }
 
 /** Reads one argument's values. Skips a `$patch: delete`, which targets another patch's argument and so must stay in `extraArgs`. */
@@ -68,12 +84,6 @@ function openIdConnect(given: Arguments, gone: Set<string>, notices: string[]): 
     return undefined;
   }
   for (const name of names) gone.add(name);
-  if (oidcArgument('ca-file') !== '')
-    notices.push(
-      `oidc-ca-file is dropped: put the text of ${oidcArgument('ca-file')} into jwt[0].issuer.certificateAuthority of the KubeAuthenticationConfig`,
-    );
-  if (given.has('oidc-signing-algs'))
-    notices.push('oidc-signing-algs is dropped: structured authentication accepts every asymmetric algorithm');
   const rules = (given.get('oidc-required-claim') ?? []).flatMap((pairs) => pairs.split(',')).map(requiredClaim);
   return {
     issuer: { url, audiences: [audience] },

@@ -119,12 +119,12 @@ function component(path: string, kind: string): readonly MigrationRule[] {
 function discovery({ plain }: FoundField): RuleOutcome {
   const { enabled, registries } = recordOf(plain);
   const service = recordOf(recordOf(registries)['service']);
-  const notices =
+  const losses =
     recordOf(recordOf(registries)['kubernetes'])['disabled'] === false
-      ? ['the Kubernetes registry is dropped: Talos 1.14 has no equivalent']
+      ? ['the Kubernetes registry is dropped: Talos 1.14 has no equivalent of `registries.kubernetes.disabled: false`']
       : [];
   if (enabled === false || service['disabled'] === true)
-    return { targets: [deletion('DiscoveryServiceConfig', 'default')], notices };
+    return { targets: [deletion('DiscoveryServiceConfig', 'default')], losses };
   const endpoint = textOf(service['endpoint']);
   const isWritten = endpoint !== '' || enabled === true;
   return {
@@ -137,7 +137,7 @@ function discovery({ plain }: FoundField): RuleOutcome {
           ),
         ]
       : [],
-    notices,
+    losses,
   };
 }
 

@@ -20,7 +20,12 @@ import type { FoundField, MigrationRule, RuleOutcome, Target } from './rule.ts';
 const MANIFESTS_FOLDER: MigrationRule = {
   since: '1.14',
   path: ['machine', 'kubelet', 'disableManifestsDirectory'],
-  apply: () => ({ targets: [], notices: ['is dropped: Talos 1.14 reads static pods from KubeStaticPodConfig only'] }),
+  apply: ({ plain }) => ({
+    targets: [],
+    [plain === false ? 'losses' : 'notices']: [
+      'is dropped: Talos 1.14 reads static pods from KubeStaticPodConfig only',
+    ],
+  }),
 };
 
 export const MACHINE_RULES: readonly MigrationRule[] = [
@@ -158,9 +163,9 @@ function podName(pod: unknown): string {
 /** UnattendedInstallConfig requires a disk selector, so a patch that only sets the image or arguments cannot be migrated. */
 function installation({ plain }: FoundField): RuleOutcome {
   const { disk, diskSelector, extraKernelArgs, image, legacyBIOSSupport, wipe } = recordOf(plain);
-  const notices: string[] = [];
+  const losses: string[] = [];
   if (listOf(extraKernelArgs).length > 0)
-    notices.push('extraKernelArgs is dropped: from 1.14 on, kernel arguments are part of the image (schematic)');
+    losses.push('extraKernelArgs is dropped: from 1.14 on, kernel arguments are part of the image (schematic)');
   // Talos ignores `disk` if there is a selector.
   const hasSelector = Object.keys(recordOf(diskSelector)).length > 0;
   const match =
@@ -177,16 +182,22 @@ function installation({ plain }: FoundField): RuleOutcome {
     };
   }
   if (legacyBIOSSupport === true)
-    notices.push(
+    losses.push(
       'legacyBIOSSupport is dropped: UnattendedInstallConfig does not have it, and a machine whose BIOS needs it may not boot after a reinstall',
     );
+  const notices = UNUSED_BY_INSTALLER.filter((key) => key in recordOf(plain)).map(
+    (key) => `${key} is dropped: UnattendedInstallConfig does not have it`,
+  );
   const fields = {
     ...(typeof image === 'string' ? { 'installer.image': image } : {}),
     'provisioning.diskSelector.match': match,
     ...(typeof wipe === 'boolean' ? { 'provisioning.wipe': wipe } : {}),
   };
-  return { targets: [target('UnattendedInstallConfig', fields)], notices };
+  return { targets: [target('UnattendedInstallConfig', fields)], losses, notices };
 }
+
+/** They no longer change an install. `grubUseUKICmdline` does only beside `extraKernelArgs`. */
+const UNUSED_BY_INSTALLER = ['bootloader', 'extensions', 'grubUseUKICmdline'];
 
 const SELECTOR_FIELDS: Readonly<Record<string, string>> = {
   model: 'model',

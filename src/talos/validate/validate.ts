@@ -2,7 +2,7 @@
  * Validates a full machine config as the given Talos release does (`talosctl validate --strict`): load errors, invalid documents, and
  * conflicts between documents. The verdicts match Talos, but the messages are Ichor's.
  */
-import { isBeyondTables, releaseWithTables } from '../../catalog/versions.ts';
+import { isBeyondTables, isOfKnownMinor, releaseWithTables } from '../../catalog/versions.ts';
 import { decodeDocuments, decodeWritten, identityOf } from '../documents/decode.ts';
 import type { DecodedConfig } from '../documents/decode.ts';
 import type { ConfigFinding } from '../documents/finding.ts';
@@ -57,6 +57,7 @@ function validateDecoded(config: DecodedConfig, options: ValidateOptions): Valid
       severity: 'warning',
       message: `${error.message} (by the rules of Talos v${releaseWithTables(options.talos).patch}; the node may accept it)`,
       isByOlderRules: true,
+      ...(isOfKnownMinor(options.talos) && { isMistake: true }),
     }));
   return { load: [], errors: [], warnings: [...uncertainErrors, ...warnings], notices };
 }
