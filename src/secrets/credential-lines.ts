@@ -30,17 +30,6 @@ export function assignedCredentials(text: string): readonly string[] {
   return [...assigned, ...hooks.map(([url]) => url).filter((url) => !/[${]/.test(url))];
 }
 
-/**
- * A text of several lines is in a Secret for a reason. It is a template only if placeholders stand for that reason: for its credentials, or
- * for all of its values.
- */
-export function isTemplateOfSecret(text: string): boolean {
-  const lines = text.split('\n').filter((line) => !/^\s*(?:#.*|[\w"' .-]+:\s*[[{]?|\[.*\]|[-\][{},]*)\s*$/.test(line));
-  const literal = lines.filter((line) => !VARIABLE.test(line));
-  if (literal.some((line) => looksRandom(line) && !namesIdentifier(assignmentsIn(line)[0]?.key ?? ''))) return false;
-  return literal.length === 0 || lines.some(fillsCredential);
-}
-
 /** True for a run of letters and digits that no word, name or version has. */
 export function looksRandom(text: string): boolean {
   return (text.match(/[A-Za-z\d]{12,}/g) ?? []).some((run) => /[A-Za-z]/.test(run) && /\d\D*\d\D*\d/.test(run));
@@ -70,20 +59,11 @@ export function isPlainAddress(text: string): boolean {
   return isUsualPath && !looksRandom(text) && /^[a-z]{0,12}$/.test(user ?? '');
 }
 
-function fillsCredential(line: string): boolean {
-  const names = [...line.matchAll(new RegExp(VARIABLE, 'g'))].flatMap(([variable]) => variable.match(/\w+/g) ?? []);
-  if (names.some((name) => isSecretVariable(name) || namesCredential(name) || /webhook/i.test(name))) return true;
-  return assignmentsIn(line).some(
-    ({ key, value }) =>
-      (namesCredential(key) && /^[${]/.test(value)) || (/(?:url|uri|dsn)$/i.test(key) && /^\$\{\w+\}$/.test(value)),
-  );
-}
-
-function assignmentsIn(text: string): readonly Readonly<Record<'key' | 'value', string>>[] {
+export function assignmentsIn(text: string): readonly Readonly<Record<'key' | 'value', string>>[] {
   const found = text.matchAll(/(?<![\w.-]|\$\{|\/\/)([\w.-]{1,100})["']?[ \t]*[:=][ \t]*(?=["']?([^\s"',;]{1,1000}))/g);
   return [...found].map(([, key = '', value = '']) => ({ key, value }));
 }
 
-function isLiteral(value: string): boolean {
+export function isLiteral(value: string): boolean {
   return value.length >= 6 && !/^(?:[$<{[|>*&/]|!(?:secret|env)|ENC\[)|\$\{|\{\{/.test(value) && !isPlaceholder(value);
 }

@@ -18,13 +18,8 @@ import { isEncryptedText } from './sops/cipher.ts';
 import { isSopsText } from './sops/file.ts';
 import { DEFAULT_RULE } from './sops/rules.ts';
 import { decodedText, isYamlMaps, writtenObjects, type WrittenObject, type WrittenValue } from './written-values.ts';
-import {
-  assignedCredentials,
-  isPlaceholder,
-  isPlainAddress,
-  isTemplateOfSecret,
-  VARIABLE,
-} from './credential-lines.ts';
+import { assignedCredentials, isPlaceholder, isPlainAddress, VARIABLE } from './credential-lines.ts';
+import { isTemplateOfSecret } from './secret-templates.ts';
 
 /** It never has the value. */
 export interface ReadableSecret extends ShapedSecret {
@@ -174,7 +169,7 @@ function isHarmless({ kind }: WrittenObject, value: WrittenValue): boolean {
     if (isSopsText(text)) return readableSecrets(text).length === 0;
     if (kind === 'secret' && isPlainAddress(text)) return !/hook|token|secret|passw/i.test(value.path.at(-1) ?? '');
     if (!VARIABLE.test(text) || hasSecretBesideVariables(text, value)) return false;
-    return !text.includes('\n') || isTemplateOfSecret(text);
+    return isTemplateOfSecret(text);
   });
 }
 
