@@ -169,3 +169,20 @@ gitops: { flux: { repo: "https://git.example/me/ops", ageKey: { sops: "flux.sops
   expect(last.env.SOPS_AGE_KEY).toBe(newcomer.identity);
   expect(await ichor(`secrets decrypt ${APP}`, { ...first, code: 1 })).toContain('no key to decrypt');
 }, 120_000);
+
+test('`secrets recipients` does not call a file right that lacks a PGP key of its rule', async () => {
+  const rules = `creation_rules: [{ age: ${own.recipient}, pgp: ${PGP} }]`;
+  const { ichor } = secretsProject(own.identity, { '.sops.yaml': rules, 'old.yaml': BUNDLE });
+  await ichor('secrets encrypt old.yaml');
+
+  expect(await ichor('secrets recipients old.yaml')).toMatch(/^old.yaml is unchanged.*\nwarning.*pgp:/);
+});
+
+test('the cure for a leaked bundle does not ask to encrypt what is encrypted', async () => {
+  const { ichor, clone } = secretsProject(own.identity, { 'old.yaml': BUNDLE });
+  clone.commit();
+
+  expect(await ichor('secrets check old.yaml')).toContain('Once old.yaml is encrypted, run `ichor rotate all`');
+  await ichor(`secrets encrypt old.yaml ${BOTH}`);
+  expect(await ichor('secrets check old.yaml')).toContain('can read them. Run `ichor rotate all`');
+});

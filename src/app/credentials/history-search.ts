@@ -2,12 +2,14 @@
  * Searches every version of every file of a clone for secrets that are still in use. Encrypting a file does not take it out of the history.
  * Git is given no value: it only streams each distinct content once.
  */
+import { existsSync, readFileSync } from 'node:fs';
+import { resolve } from 'node:path';
 import { messageOf } from '../../base/errors.ts';
 import { groupBy } from '../../base/node-names.ts';
 import { counted } from '../../base/plural.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { KnownSecret } from '../../secrets/known-secrets.ts';
-import { listSecrets } from '../../secrets/readable.ts';
+import { listSecrets, readableSecrets } from '../../secrets/readable.ts';
 import { SecretSearch } from '../../secrets/secret-search.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { SECRET_NAMES } from '../../talos/secrets-bundle.ts';
@@ -57,7 +59,7 @@ export async function searchHistory(host: Host, root: string, secrets: readonly 
   ];
   const findings = leaks.map(([file, found]) =>
     leakFinding(
-      file,
+      { file, isReadable: isReadable(resolve(host.cwd, file)) },
       found,
       found.flatMap((one) => [...(places.get(one) ?? [])]),
     ),
@@ -99,11 +101,21 @@ async function readHistory(host: Host, root: string, onPart: (part: BlobPart) =>
   }
 }
 
-function leakFinding(file: string, found: readonly KnownSecret[], places: readonly string[]): Finding {
+function isReadable(path: string): boolean {
+  return existsSync(path) && readableSecrets(readFileSync(path, 'utf8')).length > 0;
+}
+
+function leakFinding(
+  { file, isReadable: isOpen }: { readonly file: string; readonly isReadable: boolean },
+  found: readonly KnownSecret[],
+  places: readonly string[],
+): Finding {
   const names = SECRET_NAMES.filter((name) => found.some((one) => one.name === name));
   const commands = (names.length === SECRET_NAMES.length ? ['all'] : names).map((name) => `\`ichor rotate ${name}\``);
   const cure =
-    names.length > 0 ? `Once ${file} is encrypted, run ${commands.join(', ')}` : 'Replace each with a new value';
+    names.length > 0
+      ? `${isOpen ? `Once ${file} is encrypted, run` : 'Run'} ${commands.join(', ')}`
+      : 'Replace each with a new value';
   const keys = names.length > 0 ? names : [...new Set(found.map(({ key }) => key))];
   return {
     ...byRule('secret-in-history'),

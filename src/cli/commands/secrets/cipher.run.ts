@@ -10,6 +10,7 @@ import {
   updateRecipients,
 } from '../../../secrets/encrypted-file.ts';
 import { replacePrivateFile } from '../../../secrets/private-file.ts';
+import { recipientFindings } from '../../../secrets/recipient-check.ts';
 import { createSystemSources } from '../../../secrets/system-sources.ts';
 import type { IchorContext } from '../../context.ts';
 import { namedFileOf, say } from '../../output.ts';
@@ -17,6 +18,7 @@ import { safeText } from '../../terminal/safe-text.ts';
 import type { CipherFlags } from './route.ts';
 import { shellWord } from '../../../base/shell-word.ts';
 import {
+  readFileKeys,
   reportAccess,
   reportRecipients,
   sayFindings,
@@ -99,7 +101,9 @@ export async function runRotate(this: IchorContext, flags: CipherFlags, file: st
 export async function runRecipients(this: IchorContext, flags: CipherFlags, file: string): Promise<void> {
   const change = await updateRecipients({ ...optionsOf(this, file, flags), identities: identitiesOf(this) });
   if (change === undefined) {
-    say(this, `${file} already has these recipients.`);
+    const keyed = await readFileKeys(this, file);
+    const differs = keyed !== undefined && (await recipientFindings(this.cwd, [keyed])).length > 0;
+    say(this, differs ? `${file} is unchanged: it has these age recipients.` : `${file} already has these recipients.`);
     await reportRecipients(this, file);
     return;
   }
