@@ -214,7 +214,7 @@ async function finishRun(run: Run, { nodes, rebuilds }: ConvergeWork, wasHealthy
   const isAll = (plan.held ?? plan.left) === undefined;
   const judged = isAll ? progress.conditions : progress.conditions.filter(({ stage }) => stage !== 'parts');
   const first = judged.find((condition) => condition.state === 'failed');
-  const unhealthy = isWhole ? unhealthyEnding(first, causes) : undefined;
+  const unhealthy = isWhole ? unhealthyEnding(first, causes, plan) : undefined;
   if (unhealthy !== undefined) return withOpenConsents(unhealthy, plan);
   progress.plan = await awaitEffects(run);
   const pending = pendingEnding(progress.plan, deps.cluster);
@@ -248,12 +248,17 @@ function healthWaitPolicy({ progress }: Run, checksMs: number): AssessTimeouts {
   };
 }
 
-function unhealthyEnding(check: Condition | undefined, causes: readonly Cause[]): Ending | undefined {
+function unhealthyEnding(check: Condition | undefined, causes: readonly Cause[], plan: Plan): Ending | undefined {
   const cause = causes.find(({ fails }) => fails === 'run');
   const message = check === undefined ? cause?.summary : unmetText(check);
   const first = causes.find(isObstacle);
   const advice = first === undefined ? '' : `\n${first.summary === message ? '' : `${first.summary} `}${first.remedy}`;
-  const hint = `Every step is done, but the cluster is not healthy; \`ichor status --watch\` follows it.${advice}`;
+  const left = skippedStepReasons(plan.left ?? []).join('; ');
+  const state =
+    (plan.held ?? plan.left) === undefined
+      ? 'Every step is done, but the cluster'
+      : `This run left out ${left === '' ? 'steps that have to wait' : `a part of the file (${left})`}. The cluster`;
+  const hint = `${state} is not healthy; \`ichor status --watch\` follows it.${advice}`;
   return message === undefined ? undefined : { exit: ERROR_CODES.failed.exit, message, hint };
 }
 
