@@ -9,7 +9,7 @@ import {
 } from '../port.ts';
 import { budgetOf } from './budgets.ts';
 import { longhornDisks, replicaPlaces, replicatedVolumes } from './longhorn.ts';
-import { placedPod } from './pods.ts';
+import { cleanPath, placedPod } from './pods.ts';
 import type { ClusterLoad } from './preview.ts';
 import { quantity } from './requests.ts';
 
@@ -102,7 +102,7 @@ function claimPaths(volumes: readonly LiveObject[]): ReadonlyMap<string, string>
     const claim = map(spec, 'claimRef');
     const name = text(claim, 'name');
     const path = text(map(spec, 'local'), 'path') ?? text(map(spec, 'hostPath'), 'path');
-    if (name !== undefined && path !== undefined) paths.set(`${text(claim, 'namespace')}/${name}`, path);
+    if (name !== undefined && path !== undefined) paths.set(`${text(claim, 'namespace')}/${name}`, cleanPath(path));
   }
   return paths;
 }

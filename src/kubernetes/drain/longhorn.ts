@@ -1,4 +1,5 @@
 /** The replica locations of Longhorn volumes (longhorn/longhorn-manager k8s/pkg/apis/longhorn/v1beta2: Volume, Replica, Node). */
+import { cleanPath } from './pods.ts';
 import type { Fields } from '../../base/record.ts';
 import { map, objects, text } from '../objects.ts';
 import type { LiveObject } from '../port.ts';
@@ -63,7 +64,7 @@ export function replicatedVolumes(
         .filter((spec) => text(spec, 'volumeName') === name)
         .map((spec) => ({
           node: text(spec, 'nodeID') ?? '',
-          path: text(spec, 'diskPath') ?? '',
+          path: cleanPath(text(spec, 'diskPath') ?? ''),
           isRunning: spec['desireState'] === 'running',
           isInDoubt: isInDoubt(spec, disks),
         })),
@@ -78,11 +79,7 @@ function isInDoubt(replica: Fields, disks: readonly LonghornDisk[]): boolean {
 
 function liesOn(replica: Fields, { node, path, uuid }: Pick<LonghornDisk, 'node' | 'path' | 'uuid'>): boolean {
   if (replica['nodeID'] !== node) return false;
-  return replica['diskID'] ? replica['diskID'] === uuid : withoutSlash(text(replica, 'diskPath') ?? '') === path;
-}
-
-function withoutSlash(path: string): string {
-  return path.replace(/\/+$/, '');
+  return replica['diskID'] ? replica['diskID'] === uuid : cleanPath(text(replica, 'diskPath') ?? '') === path;
 }
 
 /** `nodes` are Longhorn's own Node objects. */
@@ -93,7 +90,7 @@ export function longhornDisks(nodes: readonly LiveObject[], replicas: readonly L
     const isNodeGone = whyNotReady(status)?.reason === 'KubernetesNodeGone';
     return Object.keys(specs).map((name) => {
       const [spec, own] = [map(specs, name), map(map(status, 'diskStatus'), name)];
-      const place = { node, path: withoutSlash(text(spec, 'path') ?? ''), uuid: text(own, 'diskUUID') ?? '' };
+      const place = { node, path: cleanPath(text(spec, 'path') ?? ''), uuid: text(own, 'diskUUID') ?? '' };
       const notReady = whyNotReady(own);
       const held = replicas
         .filter((replica) => liesOn(map(replica, 'spec'), place))
@@ -142,7 +139,7 @@ export function replicaPlaces(
       .map((disk) => ({ node: node.metadata.name, path: text(disk, 'path') ?? '' }));
   });
   const places = [...open, ...volumes.flatMap(({ replicas }) => replicas)]
-    .map(({ node, path }) => ({ node, path: withoutSlash(path) }))
+    .map(({ node, path }) => ({ node, path: cleanPath(path) }))
     .filter(({ path }) => path !== '');
   return [...new Map(places.map((place) => [`${place.node} ${place.path}`, place])).values()];
 }

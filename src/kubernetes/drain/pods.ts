@@ -1,4 +1,5 @@
 /** Parses pods for a drain: which must be evicted, and what data they lose. */
+import { posix } from 'node:path';
 import { optional } from '../../base/record.ts';
 import { map, number, objects, text } from '../objects.ts';
 import type { LiveObject } from '../port.ts';
@@ -28,6 +29,8 @@ export interface PlacedPod {
   /** Host directories in which the pod may keep data. */
   readonly hostPaths: readonly string[];
   readonly claims: readonly string[];
+  /** The folders of a claim that the pod mounts by `subPath`, by claim. A claim that it mounts whole has no entry. */
+  readonly claimFolders?: Readonly<Record<string, readonly string[]>>;
   readonly requests: Requests;
   readonly nodeSelector: Readonly<Record<string, string>>;
   /** The only Nodes that may run the pod, if its spec names them. */
@@ -53,6 +56,11 @@ export function placedPod(pod: LiveObject): PlacedPod {
   const endsBy = Date.parse(text(metadata, 'deletionTimestamp') ?? '');
   const grace = number(metadata, 'deletionGracePeriodSeconds') ?? number(spec, 'terminationGracePeriodSeconds');
   const volumes = objects(spec['volumes']);
+  const foldersOf = (volume: Fields): readonly string[] => mountedFolders(spec, text(volume, 'name'));
+  const claimFolders = volumes.flatMap((volume) => {
+    const [claim, folders] = [text(map(volume, 'persistentVolumeClaim'), 'claimName'), foldersOf(volume)];
+    return claim === undefined || folders.includes('') ? [] : [[claim, folders] as const];
+  });
   return {
     namespace: metadata.namespace ?? 'default',
     name: metadata.name,
@@ -69,8 +77,14 @@ export function placedPod(pod: LiveObject): PlacedPod {
     hasScratchData: volumes.some(
       (volume) => 'emptyDir' in volume && text(map(volume, 'emptyDir'), 'medium') !== 'Memory',
     ),
-    hostPaths: volumes.map((volume) => text(map(volume, 'hostPath'), 'path') ?? '').filter(isDataPath),
+    hostPaths: volumes
+      .flatMap((volume) => {
+        const path = text(map(volume, 'hostPath'), 'path');
+        return path === undefined ? [] : foldersOf(volume).map((folder) => cleanPath(path, folder));
+      })
+      .filter(isDataPath),
     claims: volumes.flatMap((volume) => text(map(volume, 'persistentVolumeClaim'), 'claimName') ?? []),
+    ...(claimFolders.length > 0 && { claimFolders: Object.fromEntries(claimFolders) }),
     requests: requestsOf(spec),
     nodeSelector: Object.fromEntries(
       Object.entries(map(spec, 'nodeSelector')).flatMap(([key, value]) =>
@@ -80,6 +94,23 @@ export function placedPod(pod: LiveObject): PlacedPod {
     ...optional('pinnedTo', pinnedNodes(pod, owner && text(owner, 'kind'))),
     tolerations: objects(spec['tolerations']),
   };
+}
+
+type Fields = ReturnType<typeof map>;
+
+/** The sub-paths by which the containers mount a volume, or only the empty one if they may reach all of it. */
+function mountedFolders(spec: Fields, volume: string | undefined): readonly string[] {
+  const folders = [...objects(spec['initContainers']), ...objects(spec['containers'])]
+    .flatMap((container) => objects(container['volumeMounts']))
+    .filter(({ name }) => name === volume)
+    // An expression is known up to the folder in which its first variable stands.
+    .map((mount) => text(mount, 'subPath') || (text(mount, 'subPathExpr') ?? '').replace(/[^/]*\$\(.*/s, ''));
+  return folders.length === 0 || folders.includes('') ? [''] : [...new Set(folders)];
+}
+
+/** Joins the parts to a path without `.`, `..` and needless slashes. Kubernetes stores a path as it was written. */
+export function cleanPath(...parts: readonly string[]): string {
+  return parts.join('') === '' ? '' : posix.join(...parts).replace(/(?<=.)\/$/, '');
 }
 
 /** Folders that Talos, the kubelet or the CNI fill again by themselves. */

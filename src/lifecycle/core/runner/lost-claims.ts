@@ -1,6 +1,7 @@
 /** Finds the claims, host folders and Longhorn replicas whose data a step destroys or unmounts. */
 import { optional } from '../../../base/record.ts';
 import { shellWord } from '../../../base/shell-word.ts';
+import { mountPathOf } from '../../../images/disks/volume-documents.ts';
 import { losingLastReplica } from '../../../kubernetes/drain/longhorn.ts';
 import { podName } from '../../../kubernetes/drain/pods.ts';
 import { claimsOn, type ClusterLoad } from '../../../kubernetes/drain/preview.ts';
@@ -21,6 +22,7 @@ import {
   type ReplicaMatcher,
 } from '../step/volume-paths.ts';
 import { wipeMarksOf } from '../step/wipes.ts';
+import { claimedPaths, claimsIn, type Place } from './claim-places.ts';
 
 /** The claims of a node that is both wiped and deleted are reported once. */
 export function lostDataFindings(
@@ -75,7 +77,7 @@ export function wipedClaimFindings(
   const gone = earlier.map((one) => wipedReplicaMatcher(one, observation));
   const warn = volumeWarningFactory(name, name);
   return [
-    ...dataFindings(wipeOf(step, observation), load, observation),
+    ...placeFindings(wipeOf(step, observation), load, observation),
     ...warn(
       'the data of these claims is on one of its disks, and may be wiped',
       describeClaims(unknown, load),
@@ -148,36 +150,66 @@ export function unmountedDataFindings(
   const isLost = (path: string): boolean => isOnVolume(path) || volumes.some((id) => isBelowMountOf(id)(path));
   const replicas = lastReplicas(load, (replica) => replica.node === node && isLost(replica.path));
   return [
-    ...dataFindings({ name, isLost, fate }, load, observation),
+    ...placeFindings(
+      { name, has: isLost, mounts: volumes.flatMap((id) => mountPathOf(id) ?? []), fate },
+      load,
+      observation,
+    ),
     ...volumeWarningFactory(name, name)(LAST_REPLICA, replicas, MORE_REPLICAS),
   ];
 }
 
-interface Loss {
+interface Loss extends Place {
   /** The node's name in the cluster file. */
   readonly name: string;
-  readonly isLost: (path: string) => boolean;
   /** Follows "the data": `is wiped`. */
   readonly fate: string;
+  /** Pods keep their plain host folders. */
+  readonly isOfKubelet?: true;
 }
 
 function wipeOf(step: Step, observation: Observation): Loss {
   const name = step.node ?? '';
-  return { name, isLost: wipedPathMatcher(step, nodeIn(observation, name)?.facts), fate: 'is wiped' };
+  const facts = nodeIn(observation, name)?.facts;
+  const has = wipedPathMatcher(step, facts);
+  const mounts = ((facts && valueOf(facts.volumes)) ?? []).flatMap(({ id }) => mountPathOf(id) ?? []).filter(has);
+  return { name, has, mounts, fate: 'is wiped' };
 }
 
-function dataFindings(loss: Loss, load: ClusterLoad, observation: Observation): readonly Finding[] {
-  const { name, isLost, fate } = loss;
-  const pathOf = (claim: string): string => load.claimPaths?.get(claim) ?? '';
-  const lost = claimsOn(nodeObjectName(name, observation), load).filter(
-    (claim) => pathOf(claim) !== '' && isLost(pathOf(claim)),
-  );
+/** Names the claims and host folders that have data in the place. */
+export function placeFindings(loss: Loss, load: ClusterLoad, observation: Observation): readonly Finding[] {
+  const { name, fate, isOfKubelet } = loss;
+  const node = nodeObjectName(name, observation);
+  const warn = (what: string, claims: readonly string[]): readonly Finding[] =>
+    volumeWarningFactory(name, name)(
+      what,
+      describeClaims(claims, load),
+      isOfKubelet
+        ? 'The files stay on the disk, but a pod that starts afterwards may not find them. Keep the entry while the claims are in use.'
+        : `The claims stay bound. ${copyHint(
+            name,
+            claims.flatMap((claim) => load.claimPaths?.get(claim) ?? []),
+            observation,
+          )}`,
+    );
+  const claims = claimsIn(loss, node, load);
+  // The finding of the folders names these by their pods.
+  const shown = isOfKubelet
+    ? []
+    : load.pods.flatMap((pod) =>
+        pod.claims.flatMap((claim) =>
+          pod.node === node && claimedPaths(pod, claim, load).some(loss.has) ? `${pod.namespace}/${claim}` : [],
+        ),
+      );
   return [
-    ...hostPathFindings(loss, load, observation),
-    ...volumeWarningFactory(name, name)(
+    ...(isOfKubelet ? [] : hostPathFindings(loss, load, observation)),
+    ...warn(
       `the data of these claims ${fate}`,
-      describeClaims(lost, load),
-      `The claims stay bound. ${copyHint(name, lost.map(pathOf), observation)}`,
+      claims.filter((claim) => load.localClaims.has(claim)),
+    ),
+    ...warn(
+      `these claims are bound to no node, and the data that they have on this one ${fate}`,
+      claims.filter((claim) => !load.localClaims.has(claim) && !shown.includes(claim)),
     ),
   ];
 }
@@ -219,12 +251,8 @@ function replicaPlaceFindings(
 }
 
 /** Reports the host folders that are lost, with the pods that use them directly or through a volume that is bound to no node. */
-function hostPathFindings(
-  { name, isLost, fate }: Loss,
-  load: ClusterLoad,
-  observation: Observation,
-): readonly Finding[] {
-  const users = hostPathUsers(nodeObjectName(name, observation), load, isLost);
+function hostPathFindings({ name, has, fate }: Loss, load: ClusterLoad, observation: Observation): readonly Finding[] {
+  const users = hostPathUsers(nodeObjectName(name, observation), load, has);
   const named = [...users].map(([path, pods]) => `${path} (of ${[...pods].join(', ')})`);
   return volumeWarningFactory(name, name)(
     `the data in these folders ${fate}`,
@@ -241,10 +269,8 @@ function hostPathUsers(
   const users = new Map<string, Set<string>>();
   // Longhorn's folders hold replicas, which are reported by themselves.
   for (const pod of load.pods.filter((one) => one.node === node && one.namespace !== 'longhorn-system')) {
-    const unpinned = pod.claims
-      .map((claim) => `${pod.namespace}/${claim}`)
-      .filter((claim) => !load.localClaims.has(claim));
-    const paths = [...pod.hostPaths, ...unpinned.flatMap((claim) => load.claimPaths?.get(claim) ?? [])];
+    const unpinned = pod.claims.filter((claim) => !load.localClaims.has(`${pod.namespace}/${claim}`));
+    const paths = [...pod.hostPaths, ...unpinned.flatMap((claim) => claimedPaths(pod, claim, load))];
     for (const path of paths.filter(isWiped)) users.set(path, (users.get(path) ?? new Set<string>()).add(podName(pod)));
   }
   return users;

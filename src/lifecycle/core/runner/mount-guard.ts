@@ -6,9 +6,10 @@ import { IchorError } from '../../../base/errors.ts';
 import { once } from '../../../base/once.ts';
 import { mountPathOf } from '../../../images/disks/volume-documents.ts';
 import { readLoad } from '../../../kubernetes/drain/load.ts';
-import { podName, type PlacedPod } from '../../../kubernetes/drain/pods.ts';
+import { podName } from '../../../kubernetes/drain/pods.ts';
 import type { ClusterLoad } from '../../../kubernetes/drain/preview.ts';
 import { nodeIn, valueOf, type NodeFacts } from '../../../observe/facts/observation.ts';
+import type { Finding } from '../../../spec/finding.ts';
 import type { Plan } from '../plan/plan.ts';
 import { wouldBeRefused } from '../plan/refusal.ts';
 import { openNode } from '../step/change-node.ts';
@@ -16,8 +17,11 @@ import type { ActionOutcome, StepContext } from '../step/step-context.ts';
 import { traitsOf } from '../step/step-kind.ts';
 import type { Step, Texts } from '../step/step.ts';
 import { isBelowMountOf, nodeObjectName, pathMatcher } from '../step/volume-paths.ts';
+import { claimsIn, usesPlace, type Place } from './claim-places.ts';
+import { readConfiguredMounts } from './configured-mounts.ts';
+import { placeFindings } from './lost-claims.ts';
 
-type Access = Pick<StepContext, 'kubernetes' | 'reach' | 'observation' | 'signal'>;
+type Access = Pick<StepContext, 'cluster' | 'kubernetes' | 'reach' | 'observation' | 'signal'>;
 
 /** What the guard adds to a planned step. */
 export type MountArguments = {
@@ -46,7 +50,11 @@ const MAX_FOLDERS = 50;
 /** Marks the steps that take data from its path. Their consents, and whether they run unattended, follow from the marks. */
 export async function withMountUse(plan: Plan, access: Access): Promise<Plan> {
   const read = loadReader(access);
+  const warnings = new Map<string, readonly Finding[]>();
   const mark = async (step: Step): Promise<Step> => {
+    const configured = await readConfiguredUse(step, access, read);
+    warnings.set(step.id, configured.findings);
+    if (configured.takesFrom.length > 0) return { ...step, args: { ...step.args, takesFrom: configured.takesFrom } };
     // The step asks again before it acts, and then fails if it cannot read the node.
     const uses = (await unlessUnread(readMountUse(step, access, read), access)) ?? [];
     return uses.length === 0 ? step : { ...step, args: { ...step.args, ...argumentsOf(step, uses) } };
@@ -54,7 +62,11 @@ export async function withMountUse(plan: Plan, access: Access): Promise<Plan> {
   const steps = await Promise.all(plan.steps.map(mark));
   const held = await Promise.all((plan.held ?? []).map(async (one) => ({ ...one, step: await mark(one.step) })));
   const refusal = refusalUnderPods(steps);
-  const findings = refusal === undefined ? plan.findings : [...plan.findings, wouldBeRefused(refusal)];
+  const findings = [
+    ...plan.findings,
+    ...[...steps, ...held.map(({ step }) => step)].flatMap(({ id }) => warnings.get(id) ?? []),
+    ...(refusal === undefined ? [] : [wouldBeRefused(refusal)]),
+  ];
   return { ...plan, steps, findings, ...(held.length > 0 && { held }) };
 }
 
@@ -117,13 +129,36 @@ async function readMountUse(step: Step, access: Access, read: ReadLoad): Promise
     const isCovered = adds.includes(id);
     if (isCovered && !(await hasFiles(name, id, access))) continue;
     const isThere = isCovered ? isBelowMountOf(id) : pathMatcher({ volumes: [id], disks: [] }, facts);
+    const place = { has: isThere, mounts: [mountPathOf(id) ?? []].flat() };
     const load = await read();
-    if (load !== undefined) uses.push({ id, isCovered, ...useIn(load, node, isThere) });
+    if (load !== undefined) uses.push({ id, isCovered, ...useIn(load, node, place) });
     // Talos refuses to wipe a device that is open, so a wipe can do without the list of pods.
     else if (!wipesDevice && (isCovered || (await mayHaveFiles(name, id, access))))
       uses.push({ id, isCovered, owners: [mountPathOf(id) ?? id], users: undefined });
   }
   return uses;
+}
+
+/** A disk of `machine.disks` changes at a drained reboot, and a running pod keeps what the kubelet has mounted. So neither is refused under a pod. */
+async function readConfiguredUse(
+  step: Step,
+  access: Access,
+  read: ReadLoad,
+): Promise<{ readonly takesFrom: Texts; readonly findings: readonly Finding[] }> {
+  const name = step.node ?? '';
+  const changes = await unlessUnread(readConfiguredMounts(step, access), access);
+  if (changes === undefined) return { takesFrom: [`the mounts of ${name}, which cannot be read`], findings: [] };
+  if (changes.length === 0) return { takesFrom: [], findings: [] };
+  const load = await read();
+  if (load === undefined) return { takesFrom: changes.flatMap(({ mounts = [] }) => mounts), findings: [] };
+  const node = nodeObjectName(name, access.observation);
+  const owners = changes.flatMap((one) =>
+    one.isOfKubelet ? claimsIn(one, node, load) : useIn(load, node, one).owners,
+  );
+  return {
+    takesFrom: [...new Set(owners)],
+    findings: changes.flatMap((one) => placeFindings({ ...one, name }, load, access.observation)),
+  };
 }
 
 /** False for a volume that has failed, or whose disk is gone. Device-mapper devices are not among the disks. */
@@ -134,18 +169,10 @@ function isWorking(id: string, facts: NodeFacts | undefined): boolean {
   return (facts && valueOf(facts.disks))?.some(({ devPath }) => devPath === disk) ?? true;
 }
 
-function useIn(
-  load: ClusterLoad,
-  node: string,
-  isThere: (path: string) => boolean,
-): Pick<MountUse, 'owners' | 'users'> {
-  // A claim that is bound to no node may have data on any.
-  const claims = [...(load.claimPaths ?? [])].flatMap(([claim, path]) =>
-    isThere(path) && (load.localClaims.get(claim) ?? node) === node ? claim : [],
-  );
-  const isUser = (pod: PlacedPod): boolean =>
-    pod.hostPaths.some(isThere) || pod.claims.some((claim) => claims.includes(`${pod.namespace}/${claim}`));
-  const pods = load.pods.filter((pod) => pod.node === node && isUser(pod));
+function useIn(load: ClusterLoad, node: string, place: Place): Pick<MountUse, 'owners' | 'users'> {
+  const isThere = place.has;
+  const claims = claimsIn(place, node, load);
+  const pods = load.pods.filter((pod) => pod.node === node && usesPlace(pod, place, load));
   const replicated = (load.replicated ?? []).flatMap(({ name, replicas }) =>
     replicas
       .filter((replica) => replica.node === node && isThere(replica.path))

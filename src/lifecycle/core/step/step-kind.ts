@@ -168,7 +168,12 @@ export function kindOf(step: BoundStep): StepDefinition {
 }
 
 export function traitsOf(step: BoundStep): Traits {
-  const own = { ...TRAITS_OF_IMPACT[step.impact], ...step[KIND]?.traits?.(step) };
+  const { takesFrom } = step.args;
+  const own = {
+    ...TRAITS_OF_IMPACT[step.impact],
+    ...step[KIND]?.traits?.(step),
+    ...(typeof takesFrom === 'object' && { takesFrom }),
+  };
   if (step.args['needsBackup'] === true) return { ...own, needsBackup: 'wipe' };
   return step.args['givesUpQuorum'] === true
     ? { ...own, ...GIVES_UP_QUORUM, endsApi: step.args['isLast'] === true }

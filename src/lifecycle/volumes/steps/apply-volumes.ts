@@ -48,7 +48,7 @@ export const applyVolumes = defineStep<VolumesStep>({
 });
 
 function traits({ node, args }: VolumesStep): Traits {
-  const { removed = [], replaced = [], adopted = [], adds = [], covers = [], takesFrom, isLast } = args;
+  const { removed = [], replaced = [], adopted = [], adds = [], covers = [], isLast } = args;
   const destroys = [
     ...(args.destroys ?? []),
     ...covers.map((id) => `the files in ${mountPathOf(id)}, hidden by the new volume`),
@@ -62,7 +62,6 @@ function traits({ node, args }: VolumesStep): Traits {
     sendsLast: isLast === true,
     changesMounts: { releases: dataVolumeIds([...new Set([...removed, ...replaced])]), adds },
     covers,
-    takesFrom,
     destroys: confirm.length === 0 ? undefined : { destroys, confirm },
   };
 }
