@@ -34,7 +34,7 @@ testJudge(changeNetwork, args, [
   ['it tries another config', foreignTry, 'pending', 'to finish trying'],
   ['it fell back', seen(secure('cp-1', WELL, OLD, trial(3))), 'failed', 'back on its old network', { before }],
   ['kept, and not Ready', seen(secure('cp-1', WELL, NOT_READY, NEW, trial(3))), 'pending', 'Ready'],
-  ['kept, and well', seen(secure('cp-1', WELL, NEW, trial(3))), 'done', 'is healthy; in effect: routes', { before }],
+  ['kept, and well', seen(secure('cp-1', WELL, NEW, trial(3))), 'done', 'is healthy; applied: routes', { before }],
 ]);
 
 testAdmit(changeNetwork, args, [
