@@ -158,7 +158,7 @@ async function applyFault(lab: Lab, fault: Fault): Promise<void> {
   });
   const run = lab.start(`apply --yes${fault.name === 'manifest-url' ? ' --confirm sync:manifests' : ''}`);
   expect(await run.says(/step-started: change the/), run.said()).toBe(true);
-  if (fault.name === 'firewall') await run.says(/step-done: .* in effect/);
+  if (fault.name === 'firewall') await run.says(/step-done: .* applied/);
   await lab.eventually(async () => expect(await hasFault(lab, fault), run.said()).toBe(true));
   await run.stop();
 }
