@@ -6,8 +6,8 @@ import type { Consequence, Transition } from './aftereffect.ts';
 
 /** The kubelet counts huge pages only when it starts. */
 const HUGE_PAGES = /[./]nr_hugepages(_mempolicy)?$/;
-/** The kernel gives these to links that come later. IPv4 also passes its defaults to existing links. */
-const FOR_NEW_LINKS = /^net\.(core\.default_qdisc$|ipv6\.conf\.default\.(?!forwarding|disable_ipv6))/;
+/** The kernel gives these to links that come later. An IPv4 default also reaches an existing link, but only until that has an address. */
+const FOR_NEW_LINKS = /^net\.(core\.default_qdisc$|ipv[46]\.conf\.default\.(?!forwarding|disable_ipv6))/;
 /** The kernel reports 0 for these while the ratio counts, and refuses 0 as a value. */
 const RATIOS: Readonly<Record<string, string>> = {
   'vm.dirty_bytes': 'vm.dirty_ratio',

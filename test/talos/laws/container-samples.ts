@@ -41,8 +41,8 @@ const SYSCTLS = [
   sysctl('net.ipv4.ip_unprivileged_port_start', ['0', '80']),
   sysctl('net.ipv4.ping_group_range', ['0 2147483647', '0 65535']),
   sysctl('net.ipv4.conf.all.rp_filter', ['2', '0']),
-  sysctl('net.ipv4.conf.default.arp_announce', ['2', '1'], /conf.\w+.arp_announce/),
-  sysctl('net.ipv6.conf.default.accept_ra', ['0', '1'], /conf.\w+.accept_ra$/),
+  sysctl('net.ipv4.conf.default.arp_announce', ['2', '1'], /conf.[\w-]+.arp_announce/),
+  sysctl('net.ipv6.conf.default.accept_ra', ['0', '1'], /conf.[\w-]+.accept_ra$/),
 ];
 
 const KUBELET = [
@@ -85,7 +85,7 @@ const CONTROL_PLANE = [
   argument('apiServer', 'feature-gates', ['ImageVolume=true', 'ImageVolume=false']),
   argument('apiServer', 'event-ttl', ['2h', '30m']),
   argument('controllerManager', 'bind-address', ['0.0.0.0', '::']),
-  argument('controllerManager', 'terminated-pod-gc-threshold', ['100', '50']),
+  argument('controllerManager', 'terminated-pod-gc-threshold', ['500', '50']),
   argument('scheduler', 'bind-address', ['0.0.0.0', '::']),
   sample(
     'API server resources',
@@ -245,7 +245,12 @@ const NETWORK = [
     '10.87.0.0/16',
     '10.88.0.0/16',
   ]),
-  sample('bridge', /br-vms/, (mtu) => document('BridgeConfig', { name: 'br-vms', mtu }), [1300, 1280]),
+  sample(
+    'bridge',
+    /^\w+Statuses.*br-vms|br-vms\/mtu$/,
+    (mtu) => document('BridgeConfig', { name: 'br-vms', mtu }),
+    [1300, 1280],
+  ),
   sample(
     'firewall rule',
     /^NfTablesChains/,
