@@ -3,6 +3,10 @@
 export const NOISE: readonly (readonly [keys: RegExp, reason: string])[] = [
   [/[/ ](veth|cni0)/, 'links of pods come and go with the pods'],
   [
+    /^LinkStatuses\/eth0\.veth\./,
+    'Talos takes whichever link has the index of the peer, which is outside the container',
+  ],
+  [
     /^(Link|Address|Route)Statuses\/.*\.(index|linkIndex|outLinkIndex)$/,
     'links are numbered in the order of their creation',
   ],

@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
+import { expect } from 'vitest';
 import { VM } from '../cluster/site.ts';
 import { at, listAt } from '../lab/facts.ts';
 import type { Lab } from '../lab/lab.ts';
@@ -32,6 +33,7 @@ export async function takeSnapshot(lab: Lab, node: string): Promise<Snapshot> {
       lab.real.addressOf(node),
       ...args,
     );
+  await lab.eventually(() => expectStaticPodsMirrored(lab, node, talosctl), 3 * 60_000);
   const parts = [
     await resources(talosctl),
     await files(talosctl, lab.folder),
@@ -46,12 +48,27 @@ type Talosctl = (...args: readonly string[]) => Promise<string>;
 
 async function resources(talosctl: Talosctl): Promise<Entries> {
   const entries: Entries[] = [];
-  for (const type of RESOURCES) {
-    const text = await talosctl('get', type, '--output', 'json');
-    for (const { metadata, spec } of JSON.parse(`[${text.replaceAll('\n}\n{', '},{')}]`))
-      entries.push(flatten(`${type}/${metadata.id}`, spec));
-  }
+  for (const type of RESOURCES)
+    for (const one of await resourcesOf(talosctl, type))
+      entries.push(flatten(`${type}/${String(at(one, 'metadata', 'id'))}`, at(one, 'spec')));
   return entries.flat();
+}
+
+async function resourcesOf(talosctl: Talosctl, type: string): Promise<readonly unknown[]> {
+  const text = await talosctl('get', type, '--output', 'json');
+  return JSON.parse(`[${text.replaceAll('\n}\n{', '},{')}]`);
+}
+
+/** The kubelet polls for static pods, and updates their copies in the API up to a minute later. */
+async function expectStaticPodsMirrored({ witness }: Lab, node: string, talosctl: Talosctl): Promise<void> {
+  const commandOf = (pod: unknown): unknown => at(pod, 'spec', 'containers', 0, 'command');
+  const pods = await witness.get(`/api/v1/namespaces/kube-system/pods?fieldSelector=spec.nodeName=${node}`);
+  const mirrored = listAt(pods, 'items').filter(
+    (pod) => at(pod, 'metadata', 'annotations', 'kubernetes.io/config.mirror') !== undefined,
+  );
+  const wanted = (await resourcesOf(talosctl, 'StaticPods')).map((one) => commandOf(at(one, 'spec')));
+  expect(new Set(mirrored.map(commandOf))).toEqual(new Set(wanted));
+  expect(mirrored.filter((pod) => at(pod, 'status', 'phase') !== 'Running')).toEqual([]);
 }
 
 async function files(talosctl: Talosctl, scratch: string): Promise<Entries> {
