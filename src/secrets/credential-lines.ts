@@ -1,5 +1,5 @@
 /** Judges the text inside a value or comment that is already suspect, such as a config file in a Secret. It is never asked about other files. */
-import { isSecretVariable, isSecretWord } from '../base/secret-guesses.ts';
+import { isSecretWord } from '../base/secret-guesses.ts';
 
 /** A value that another program or a person will replace. */
 const PLACEHOLDERS = [

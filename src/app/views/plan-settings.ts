@@ -152,7 +152,9 @@ export function settingText(difference: ConfigDifference): string {
   const shown = (value: string | undefined): string => (value === undefined || value === SECRET ? '' : `: ${value}`);
   if (change === 'removed') return `remove ${name}${shown(from)}`;
   if (change === 'added') return `add ${name}${to === SECRET ? ' (value not shown)' : shown(to)}`;
-  const isShown = [from, to].every((value) => value !== undefined && value !== SECRET);
+  const lines = difference.content?.lines;
+  if (lines !== undefined) return `change ${name} (${lines}; text not shown)`;
+  const isShown = from !== to && [from, to].every((value) => value !== undefined && value !== SECRET);
   return isShown ? `${name}: ${from} -> ${to}` : `change ${name} (value not shown)`;
 }
 

@@ -19,7 +19,8 @@ export function asWritten(cluster: Cluster, node: string, difference: ConfigDiff
   if (spec === undefined) return [difference];
   const { content, ...shown } = withContentShown(difference);
   const parts = content?.settings?.map((setting) => ({ ...shown, ...setting })) ?? [];
-  return (parts.length === 0 ? [shown] : parts).map((part) => renamed(cluster, spec, part));
+  const whole = content?.lines === undefined ? shown : { ...shown, content: { lines: content.lines } };
+  return (parts.length === 0 ? [whole] : parts).map((part) => renamed(cluster, spec, part));
 }
 
 function renamed(cluster: Cluster, node: NodeSpec, difference: ConfigDifference): ConfigDifference {

@@ -10,7 +10,7 @@ import { mayContainSecrets } from '../../base/secret-guesses.ts';
 import { canonicalJson } from './digest.ts';
 import { parseConfig, withWantedEphemerals, type Documents } from './canonical.ts';
 import type { ChangeEffect } from '../../talos/change-effects.ts';
-import { isClaimFlag, mayReview, mayShow, SECRET, shownContent } from './redact.ts';
+import { changedLinesText, isClaimFlag, mayShow, SECRET, shownContent } from './redact.ts';
 import { SUCCESSORS } from '../../talos/migrate/successors.ts';
 
 /** One differing setting. Values that may be secret are replaced by `(secret)`. */
@@ -25,6 +25,8 @@ export interface ConfigDifference {
   readonly content?: {
     readonly from?: string;
     readonly to?: string;
+    /** How the hidden text of a file changes: `2 lines added, 1 removed`. */
+    readonly lines?: string;
     /** The single settings of a document that comes or goes, if it stands for v1alpha1 fields. Removed ones have no value. */
     readonly settings?: readonly { readonly path: string; readonly to?: string }[];
   };
@@ -328,7 +330,11 @@ export const IDENTIFYING: readonly string[] = [
 
 function difference(place: SettingPath, change: ConfigDifference['change'], [from, to]: Sides): SettingDifference {
   const { document, path, keys, steps } = place;
-  const content = { ...optional('from', contentOf(keys, from)), ...optional('to', contentOf(keys, to)) };
+  const content = {
+    ...optional('from', contentOf(keys, from)),
+    ...optional('to', contentOf(keys, to)),
+    ...optional('lines', changedLinesText(keys, from, to)),
+  };
   return {
     document,
     path: path.join('.').replaceAll('.[', '['),
@@ -343,10 +349,11 @@ function difference(place: SettingPath, change: ConfigDifference['change'], [fro
 /** Undefined if `displayValue` says as much. */
 function contentOf(keys: readonly string[], value: unknown): string | undefined {
   if (typeof value === 'string' && isClaimFlag(keys) && mayShow([], value)) return value;
-  if (typeof value === 'string' && !mayShow(keys, value) && mayReview(keys, value)) return value;
-  if (typeof value !== 'object' || value === null || !displayValue(keys, value).startsWith('(')) return undefined;
+  if (value === undefined || value === null || value === '') return undefined;
+  const summary = displayValue(keys, value);
+  if (typeof value === 'object' && !summary.startsWith('(')) return undefined;
   const text = shownContent(keys, value);
-  return text === SECRET ? undefined : text;
+  return text === SECRET || text === summary ? undefined : text;
 }
 
 /** The name of its kind counts as a key of the document. A manifest may hold any Secret. */

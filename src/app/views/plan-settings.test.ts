@@ -1,0 +1,60 @@
+import { expect, test } from 'vitest';
+import { stringify } from 'yaml';
+import { diffConfigs, settingDifferences } from '../../observe/machine-config/diff.ts';
+import { settingText } from './plan-settings.ts';
+
+const config = (cluster: object = {}, machine: object = {}): string =>
+  stringify({
+    version: 'v1alpha1',
+    machine: { type: 'worker', ...machine },
+    cluster: { clusterName: 'a', ...cluster },
+  });
+const shown = (from: string, to: string): string => settingDifferences(from, to).map(settingText).join('\n');
+const manifests = (...extraManifests: string[]): string => config({ extraManifests });
+const file = (content: string, permissions = 0o644): string =>
+  config({}, { files: [{ path: '/etc/a', permissions, content }] });
+const flag = (name: string, value: string): string => config({ apiServer: { extraArgs: { [name]: value } } });
+const RELEASE = 'https://github.com/a/b/releases/download/v1.2.0/standard-install.yaml';
+
+test.each([
+  [config(), config({}, { kubelet: { disableManifestsDirectory: true } }), 'disableManifestsDirectory: true'],
+  [
+    config(),
+    config({ scheduler: { config: { constraints: [{ topologyKey: 'zone', maxSkew: 1 }] } } }),
+    'topologyKey: zone',
+  ],
+  [config(), flag('tls-private-key-file', '/etc/a/tls.key'), 'file: /etc/a/tls.key'],
+  [config(), file('a\nb\n'), 'permissions: 0o644, content: (2 lines, not shown)'],
+  [file('a'), file('a', 0o600), 'permissions: 0o644 -> 0o600'],
+  [file('a\nb\n'), file('a\nc\nd\n'), 'content (2 lines added, 1 removed; text not shown)'],
+  [config(), manifests(RELEASE), '[https://github.com/…/v1.2.0/standard-install.yaml]'],
+  [
+    manifests(RELEASE),
+    manifests(RELEASE.replace('1.2', '1.3')),
+    'add cluster.extraManifests[0]: https://github.com/…/v1.3.0/',
+  ],
+])('the plan shows edit %#', (from, to, words) => {
+  expect(shown(from, to)).toContain(words);
+});
+
+test.each([
+  ...[
+    'https://me:canary@a.test/b.yaml',
+    'https://canary:12/34@a.test/b.yaml',
+    'https://a.test/canary/b.yaml',
+    'https://a.test/b.yaml?token=canary',
+    'https://a.test/b.yaml#canary',
+    'https://canary0123456789abc.a.test/b.yaml',
+  ].map((url) => manifests(url)),
+  file('canary'),
+  flag('token', 'https://canary.test'),
+  flag('password-file', 'canary'),
+  config({}, { env: { topologyKey: 'canary' } }),
+  config({ ca: { key: 'canary' } }),
+])('what may be secret stays hidden in %j', (text) => {
+  expect(shown(config(), text) + shown(text, config())).not.toContain('canary');
+});
+
+test('the summaries that saved plans hash stay as they were', () => {
+  expect(diffConfigs(file('a'), file('b', 0o600)).map(({ to }) => to)).toEqual(['384', '(secret)']);
+});
