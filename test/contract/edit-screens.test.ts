@@ -131,6 +131,8 @@ test('Every stage of an upgrade is in the title and has a row', async () => {
   expect(screen).toMatch(/Plan for home: upgrade Talos [^;]*; then Kubernetes v1\.34\.\d+, Kubernetes v1\.35\.4 /);
   expect(screen).toMatch(/\^ then Kubernetes v1\.34\.\d+: restart .* Kubernetes v1\.35\.4: restart .* stage 1 of 3/);
   expect(screen).not.toContain('version-path');
+  const [, first, all] = /About (\d+) minutes for stage 1 of 3, and about (\d+) minutes in all/.exec(screen) ?? [];
+  expect(Number(all)).toBeGreaterThan(Number(first));
 });
 
 test('A refused reboot shows no plan', async () => {

@@ -76,7 +76,13 @@ test('the parts go in order, each on one node after another, and nothing reboots
   const back = await world({ kubernetes: 'v1.35.4', planes: 3, workers: 1 }, { inside: before });
   expect((await back.plan()).plan).toMatchObject({
     steps: [],
-    findings: [{ severity: 'error', message: 'Kubernetes cannot be downgraded from v1.36.3 to v1.35.4' }],
+    findings: [
+      {
+        severity: 'error',
+        message: 'Kubernetes cannot be downgraded from v1.36.3 to v1.35.4',
+        hint: expect.stringContaining('way back is a backup'),
+      },
+    ],
   });
 });
 

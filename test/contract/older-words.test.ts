@@ -102,8 +102,8 @@ test('a node that came up with 1.11 takes a document of 1.12 and nothing else', 
   const result = await changed.apply();
 
   expect(plan.steps.map(({ args }) => args['changes'])).toEqual([
-    ['with RegistryMirrorConfig/docker.io = {endpoints: [{url: https://m.example}]}'],
-    ['with RegistryMirrorConfig/docker.io = {endpoints: [{url: https://m.example}]}'],
+    ['new RegistryMirrorConfig/docker.io = {endpoints: [{url: https://m.example}]}'],
+    ['new RegistryMirrorConfig/docker.io = {endpoints: [{url: https://m.example}]}'],
   ]);
   expect(result, result.message).toMatchObject({ exit: 0, plan: { steps: [] } });
 });

@@ -11,6 +11,6 @@ test('a document that comes along with a planned setting is reported', async () 
   const after = `${await activeText(run, 'w-1')}---\napiVersion: v1alpha1\nkind: VolumeConfig\nname: EPHEMERAL\nmount: { secure: true }\n`;
 
   expect(unplannedChanges(new Map([['w-1', before]]), new Map([['w-1', after]]), run.events)).toEqual([
-    'w-1: with VolumeConfig/EPHEMERAL',
+    'w-1: new VolumeConfig/EPHEMERAL',
   ]);
 });

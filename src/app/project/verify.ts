@@ -101,13 +101,12 @@ export function verifySome(
     representatives(cluster.nodes.filter(({ name }) => rendered.has(name))).map(({ name }) => name),
   );
   const toCheck = new Map([...rendered].filter(([name, { config }]) => chosen.has(name) || mayBeUnfilled(config)));
-  const found = groupAcrossNodes(
-    cluster,
-    eachRendered(cluster, toCheck, secrets, (input, one) =>
-      chosen.has(one.node) ? verifyNode(input, one) : unfilledValues(input, one),
-    ),
+  const found = eachRendered(cluster, toCheck, secrets, (input, one) =>
+    chosen.has(one.node) ? verifyNode(input, one) : unfilledValues(input, one),
   );
-  return mergeFindings(found, lintRendered(cluster, rendered));
+  // An error that named only the sample would seem to spare the other nodes.
+  if (found.some(({ severity }) => severity === 'error')) return verifyRendered(cluster, rendered, secrets);
+  return mergeFindings(groupAcrossNodes(cluster, found), lintRendered(cluster, rendered));
 }
 
 function eachRendered(

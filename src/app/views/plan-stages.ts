@@ -1,6 +1,6 @@
 /** The stages of an upgrade that follow a plan's steps. Approving the plan approves them too. */
 import { tagOf } from '../../catalog/version.ts';
-import { traitsOf, type Plan } from '../../lifecycle/core/index.ts';
+import { ESTIMATES_MS, traitsOf, type Plan } from '../../lifecycle/core/index.ts';
 import type { PlanViewInput } from './plan-view-input.ts';
 
 type Stage = NonNullable<Plan['path']>[number];
@@ -24,4 +24,26 @@ export function stageName({ part, version }: Stage): string {
 export function stageText(stage: Stage): string {
   const work = stage.part === 'talos' ? 'drain, upgrade, reboot' : 'restart the control plane and the kubelets';
   return `${stageName(stage)}: ${work}`;
+}
+
+/** The time of the plan and of its later stages. A stage takes as long as the first one if that upgrades the same product. */
+export function totalEstimateMs(input: Pick<PlanViewInput, 'plan' | 'cluster'>): number {
+  const { plan, cluster } = input;
+  const first = beginsPath(plan) ? plan.path?.[0]?.part : undefined;
+  return laterStages(input).reduce(
+    (sum, { part }) => sum + (part === first ? plan.estimateMs : stageMs(part, cluster)),
+    plan.estimateMs,
+  );
+}
+
+/** Counts one node at a time. */
+function stageMs(part: Stage['part'], { nodes }: PlanViewInput['cluster']): number {
+  const { upgradeMetal, upgradeVirtual, restart, pullKubernetes, installAddon } = ESTIMATES_MS;
+  return nodes.reduce(
+    (sum, { role, proxmox }) => {
+      if (part === 'talos') return sum + (proxmox === undefined ? upgradeMetal : upgradeVirtual);
+      return sum + (role === 'controlplane' ? 3 : 1) * restart;
+    },
+    part === 'talos' ? 0 : pullKubernetes + installAddon,
+  );
 }

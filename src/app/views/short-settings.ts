@@ -34,7 +34,9 @@ export function withShortSettings(
   const one = anyOf([...settings, ...settings.map((setting) => setting.replace(needText(''), ''))]);
   return text.replaceAll(new RegExp(`(?:${one})(?:, (?:${one}))*`, 'g'), (list) => {
     if (list.length <= MAX_LIST_LENGTH) return list;
-    const names = (list.match(new RegExp(one, 'g')) ?? []).map((setting) => setting.replace(/ [=(].*/s, ''));
+    const all = (list.match(new RegExp(one, 'g')) ?? []).map((setting) => setting.replace(/ [=(].*/s, ''));
+    // An entry that takes the place of another is one change.
+    const names = all.filter((name) => !name.startsWith('without ') || !all.includes(name.slice('without '.length)));
     return names.join(', ').length <= MAX_LIST_LENGTH ? names.join(', ') : counted(names.length, 'setting');
   });
 }

@@ -10,7 +10,7 @@ import { renderHarmless, renderPending } from './plan-differences.ts';
 import { renderHeadline, renderOutcomes, renderRisks, type PlanScreen } from './plan-screen.ts';
 import { renderSteps } from './plan-steps.ts';
 import { wrapText } from './wrap.ts';
-import { beginsPath, laterStages } from '../../app/views/plan-stages.ts';
+import { beginsPath, laterStages, totalEstimateMs } from '../../app/views/plan-stages.ts';
 
 export function renderPlan(screen: PlanScreen): string {
   const { plan, note, isVerbose, columns } = screen;
@@ -58,5 +58,6 @@ function renderTime({ plan, cluster, isVerbose }: PlanScreen): string {
   const time =
     isVerbose === true ? sizeOf(plan) : timeOf(plan, roughDuration).replace(/^./, (first) => first.toUpperCase());
   const { length } = laterStages({ plan, cluster });
-  return length === 0 ? `${time}.` : `${time} for stage 1 of ${length + 1}.`;
+  const total = roughDuration(totalEstimateMs({ plan, cluster }));
+  return length === 0 ? `${time}.` : `${time} for stage 1 of ${length + 1}, and about ${total} in all.`;
 }

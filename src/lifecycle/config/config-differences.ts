@@ -12,8 +12,8 @@ export function changeText(difference: ConfigDifference): string {
   // Show the value of a removed list entry, since its index alone is meaningless.
   if (change === 'removed')
     return path.endsWith(']') && from !== undefined ? `without ${name} (${from})` : `without ${name}`;
-  // Add "with", or the document's name would seem to continue a preceding "without".
-  return `${path === '' ? 'with ' : ''}${name}${to === undefined ? '' : ` = ${to}`}`;
+  // Add "new", or the document's name would seem to continue a preceding "without".
+  return `${path === '' ? 'new ' : ''}${name}${to === undefined ? '' : ` = ${to}`}`;
 }
 
 /** False for a difference that another step kind applies, or that has no effect on a running node. */

@@ -41,7 +41,7 @@ export type { Operation, Reading, RunRequest, RunResult } from './runner/operati
 export { withConsents, withoutRefusedWork } from './runner/reading.ts';
 export { undoneText, undoWarning } from './runner/undone-changes.ts';
 export type { NodeDifference } from './step/draft.ts';
-export { awaitedNodes } from './step/estimates.ts';
+export { awaitedNodes, ESTIMATES_MS } from './step/estimates.ts';
 export { withoutNodeName, type Outcome } from './step/outcome.ts';
 export type { Rotation } from './step/rotation-tools.ts';
 export { refuseDuringTry } from './step/send-config.ts';

@@ -50,7 +50,7 @@ export async function testFirewall(name: string, context: StepContext): Promise<
   if (missing !== undefined)
     return {
       kind: 'retry',
-      why: `test pods to show that ${missing.node} still reaches ${name}${notRun ? ` (${notRun.why})` : ''}`,
+      why: `test pods on ${missing.node} to check the new firewall of ${name}${notRun ? ` (${notRun.why})` : ''}`,
     };
   if (notRun !== undefined) {
     const client =

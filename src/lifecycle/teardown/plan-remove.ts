@@ -69,6 +69,19 @@ export function planLeaving(
   return (isUnseen || binding.replaces) && !binding.isReused ? [notWipedFinding(name)] : [];
 }
 
+/** Two members need each other, so they fail more often than one. */
+export function toleranceFindings({ inventory }: Draft, name: string): readonly Finding[] {
+  const { member } = inventory.binding(name);
+  if (member === undefined || member.learner || inventory.etcd.voters.length !== 3) return [];
+  return [
+    {
+      ...byRule('etcd-two-left'),
+      message: `without ${name}, etcd has two members and survives no failure: if either is down, so is the Kubernetes API`,
+      hint: 'Add a third control plane, or remove another one.',
+    },
+  ];
+}
+
 function notWipedFinding(node: string): Finding {
   return {
     ...byRule('not-wiped'),

@@ -5,7 +5,7 @@ import type { NodeSpec } from '../../spec/model.ts';
 import { planOnNode } from '../core/plan/on-node.ts';
 import type { Operation } from '../core/runner/operation.ts';
 import { RUN_AGAIN } from '../power/index.ts';
-import { externalCleanupHint, planRemove } from './plan-remove.ts';
+import { externalCleanupHint, planRemove, toleranceFindings } from './plan-remove.ts';
 import { planReset, type ResetWork } from './plan-reset.ts';
 import { resetNode, type ResetStep } from './steps/reset-node.ts';
 import { installAdvice } from '../core/plan/consequences.ts';
@@ -92,7 +92,12 @@ export function remove({
     idle: `${node} is no longer in the cluster`,
     stoppedHint: RUN_AGAIN,
     plan: (input) =>
-      planOnNode(input, node, (draft) => planRemove(draft, node, keepsDisk, deletesVm), { isForGood: true }),
+      planOnNode(
+        input,
+        node,
+        (draft) => [...planRemove(draft, node, keepsDisk, deletesVm), ...toleranceFindings(draft, node)],
+        { isForGood: true },
+      ),
     end({ input, plan }) {
       const unwiped = plan.findings.find(({ rule }) => rule === 'not-wiped');
       const hint = [unwiped?.hint, externalCleanupHint(input.cluster, node)].filter(Boolean).join(' ');

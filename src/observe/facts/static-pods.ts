@@ -51,6 +51,7 @@ export function whyPodLags({ wanted, status }: StaticPod): string | undefined {
   if (status === undefined) return 'its pod does not exist';
   if (status.startedMs !== undefined && status.startedMs + SECOND_MS <= wanted.metadata.updatedMs)
     return 'it has not restarted since the change';
+  if (status.hasEnded) return 'it has ended, and the kubelet restarts it after a pause of up to five minutes';
   return status.isReady && status.startedMs !== undefined ? undefined : (status.waiting[0] ?? 'its pod is not Ready');
 }
 

@@ -3,6 +3,7 @@ import { imageDifferences } from '../../app/views/images.ts';
 import { planHeadline, emptyPlanText, outcomeRows } from '../../app/views/plan-outcomes.ts';
 import { isRisk, risksOf, type RiskRow } from '../../app/views/plan-risks.ts';
 import { effectOf } from '../../app/views/plan-settings.ts';
+import { totalEstimateMs } from '../../app/views/plan-stages.ts';
 import { namesIn, type PlanViewInput } from '../../app/views/plan-view-input.ts';
 import type { PollResult } from '../../app/watch/state.ts';
 import { roughDuration } from '../../base/duration.ts';
@@ -70,7 +71,7 @@ export const planView = memoizeByObject((result: PollResult): PlanView => {
   return {
     headline: tone === 'idle' && hasSteps ? silentHeadline(silent) : headlineOf(input),
     tone,
-    duration: hasSteps && awaitedNodes(plan.steps).length === 0 ? roughDuration(plan.estimateMs) : undefined,
+    duration: hasSteps && awaitedNodes(plan.steps).length === 0 ? roughDuration(totalEstimateMs(input)) : undefined,
     command: hasSteps ? `ichor apply --file ${shellWord(cluster.file)}` : undefined,
     outcomes: outcomeRows(input).map(({ change, names, text, note }) => ({ change, label: names, text, note })),
     risks: riskSections(input),

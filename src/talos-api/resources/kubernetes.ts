@@ -14,6 +14,8 @@ export interface StaticPodStatus {
   readonly startedMs?: number;
   /** The container's image, as the kubelet reports it. Absent until the container exists. */
   readonly image?: string;
+  /** The container has ended, and the kubelet has yet to report its back-off. */
+  readonly hasEnded?: true;
   /** The reasons why containers are waiting. */
   readonly waiting: readonly string[];
 }
@@ -25,6 +27,7 @@ const container = z.object({
     .object({
       running: z.object({ startedAt: text }).nullish(),
       waiting: z.object({ reason: text, message: text }).nullish(),
+      terminated: z.object({}).nullish(),
     })
     .nullish(),
 });
@@ -44,6 +47,7 @@ export const staticPodStatusKind: ResourceKind<StaticPodStatus> = defineKind({
     ...startTimeField(containerStatuses?.[0]?.state?.running?.startedAt),
     isReady: (conditions ?? []).some(({ type, status }) => type === 'Ready' && status === 'True'),
     ...imageField(containerStatuses?.[0]?.image),
+    ...(containerStatuses?.[0]?.state?.terminated && { hasEnded: true as const }),
     waiting: (containerStatuses ?? []).flatMap(({ state }) => {
       const waiting = state?.waiting;
       return waiting === undefined || waiting === null
