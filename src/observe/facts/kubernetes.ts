@@ -165,10 +165,12 @@ export function kubernetesNodeOf(
   const at = (ip: string | undefined): KubernetesNodeObservation | undefined =>
     ip === undefined ? undefined : nodes.find(({ internalIps }) => internalIps.includes(ip));
   const named = nodes.find(({ name }) => name === spec.name);
-  const current =
-    bootId === undefined || reachedAt === undefined || hasReportedInBoot(named, bootId)
-      ? undefined
-      : nodes.find((node) => hasReportedInBoot(node, bootId) && node.internalIps.includes(reachedAt));
+  const ofBoot = nodes.filter(
+    (node) => bootId !== undefined && hasReportedInBoot(node, bootId) && node.internalIps.includes(reachedAt ?? ''),
+  );
+  // A hostname that was changed without a reboot leaves two Nodes of this boot.
+  const twin = named?.ready === false ? ofBoot.find(({ ready }) => ready) : undefined;
+  const current = bootId !== undefined && hasReportedInBoot(named, bootId) ? twin : ofBoot[0];
   if (current !== undefined) return read(current, observed.source);
   const there = at(reachedAt);
   const isNamed = there?.ready !== true || named?.internalIps.includes(reachedAt ?? '') === true;
