@@ -150,6 +150,11 @@ export const CONFIG_RULES = {
   ],
   'patch-unreadable': ['error', 'A patch is not valid YAML, or is not a patch.', 'Fix the marked line.'],
   'patch-without-at': ['error', 'A patch is a file name without `@`.', 'Write `"@file.yaml"`, in quotes.'],
+  'mirror-without-api-path': [
+    'notice',
+    'A registry mirror has `overridePath`, but no `/v2` in its URL.',
+    'Remove `overridePath`, or write the whole path.',
+  ],
   'registry-never-matches': [
     'warning',
     'Talos looks this registry up under another name.',

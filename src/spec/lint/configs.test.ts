@@ -76,6 +76,17 @@ describe('registries', () => {
     expect(found).toMatchObject([{ severity: 'warning', hint: expect.stringContaining(right), where: { line: 16 } }]);
   });
 
+  test.each([
+    ['http://m.lan:5000', true, ['mirror-without-api-path']],
+    ['http://m.lan:5000/v2/hub', true, []],
+    ['http://m.lan:5000', false, []],
+  ])('the mirror %s with overridePath: %s gives %j', async (url, overridePath, rules) => {
+    const mirror = `{ docker.io: { endpoints: ["${url}"], overridePath: ${overridePath} } }`;
+    const findings = await lintWith(`patches:\n  - machine: { registries: { mirrors: ${mirror} } }\n`);
+
+    expect(findings.map(({ rule }) => rule)).toEqual(rules);
+  });
+
   test('registry names that Talos looks up give no findings, in fields or in documents', async () => {
     const fine = `patches:
   - machine: { registries: { mirrors: { docker.io: { endpoints: ["https://m.lan:5000"] }, "*": { endpoints: ["https://m.lan:5000"] } } } }

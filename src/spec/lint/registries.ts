@@ -23,6 +23,7 @@ function checkRegistries(cluster: ConfiguredCluster): readonly Finding[] {
     const { registries } = effective;
     return [
       ...mirrorProblems(registries),
+      ...pathProblems(registries),
       ...hostProblems(effective, registries.tls),
       ...hostProblems(effective, registries.auth),
       ...plainHttpProblems(effective),
@@ -46,6 +47,17 @@ function checkRegistries(cluster: ConfiguredCluster): readonly Finding[] {
 }
 
 type NamedProblem = Problem & { readonly name: string };
+
+function pathProblems({ mirrors }: EffectiveRegistries): readonly NamedProblem[] {
+  return mirrors
+    .filter(({ withoutApi }) => withoutApi !== undefined)
+    .map(({ registry }) => ({
+      ...byRule('mirror-without-api-path'),
+      name: registry,
+      message: `the mirror for ${JSON.stringify(registry)} has \`overridePath\`, but no \`/v2\` in its URL: Talos then adds none, and a registry finds no image there`,
+      hint: 'Remove `overridePath`, or write the whole path of the API, such as `https://harbor.example/v2/proxy`.',
+    }));
+}
 
 /** A setting under an unusual name is deliberate if the usual name has that setting too. */
 function mirrorProblems({ mirrors }: EffectiveRegistries): readonly NamedProblem[] {

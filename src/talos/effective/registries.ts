@@ -13,6 +13,8 @@ export interface EffectiveRegistries {
 export interface RegistryMirror {
   readonly registry: string;
   readonly endpoints: readonly string[];
+  /** Those with `overridePath` and no `/v2`. Talos then adds none, so they miss the registry's API. Absent if there are none. */
+  readonly withoutApi?: readonly string[];
 }
 
 export function effectiveRegistries({ legacy, all }: ConfigDocuments): EffectiveRegistries {
@@ -26,13 +28,28 @@ export function effectiveRegistries({ legacy, all }: ConfigDocuments): Effective
       ...Object.entries(mapAt(old, 'mirrors')).map(([registry, value]) => ({
         registry,
         endpoints: textsAt(value, 'endpoints'),
+        ...withoutApi(overridesPath(value) ? textsAt(value, 'endpoints') : []),
       })),
       ...all('RegistryMirrorConfig').map((document) => ({
         registry: textAt(document, 'name') ?? '',
         endpoints: listAt(document, 'endpoints').flatMap((endpoint) => textAt(endpoint, 'url') ?? []),
+        ...withoutApi(
+          listAt(document, 'endpoints')
+            .filter(overridesPath)
+            .flatMap((endpoint) => textAt(endpoint, 'url') ?? []),
+        ),
       })),
     ],
     tls: [...withKey('tls'), ...namesOf('RegistryTLSConfig')],
     auth: [...withKey('auth'), ...namesOf('RegistryAuthConfig')],
   };
+}
+
+function overridesPath(value: unknown): boolean {
+  return isRecord(value) && value['overridePath'] === true;
+}
+
+function withoutApi(overridden: readonly string[]): Pick<RegistryMirror, 'withoutApi'> {
+  const urls = overridden.filter((url) => !/[^/]\/v2(\/|$)/.test(url));
+  return urls.length === 0 ? {} : { withoutApi: urls };
 }
