@@ -55,6 +55,7 @@ const cause = fault.extend({
   fails: z.enum(['status', 'run']).optional(),
   why: text,
   evidence: texts,
+  differences: texts.optional(),
   remedy: text,
   commands: z
     .array(z.looseObject({ role: z.enum(['cure', 'conditional', 'inspect']), argv: texts, confirm: texts.optional() }))

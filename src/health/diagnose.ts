@@ -18,6 +18,7 @@ import { nodeNames } from '../base/node-names.ts';
 import type { Condition } from './condition.ts';
 import { resolveRemedies, type Remedy, type RemedyCommand } from './remedy.ts';
 import { adviseByOrigin } from './origin/advice.ts';
+import { differencesBeside } from './origin/differences.ts';
 import { cureKey } from './origin/undo.ts';
 import { upgradeEvidence } from './older-reports.ts';
 import { isRepeatedFinding } from './rules/upkeep/plan-finding.ts';
@@ -41,6 +42,8 @@ export interface Cause extends Fault {
   readonly mayPass?: true;
   readonly why: string;
   readonly evidence: readonly string[];
+  /** How the configs of its nodes differ from the cluster file. Only an error has them, and they need not be its cause. */
+  readonly differences?: readonly string[];
   readonly remedy: string;
   /** The commands of a rule's remedy, in its order. Empty if it has none, or quotes the hint of a finding or check. */
   readonly commands?: readonly RemedyCommand[];
@@ -57,15 +60,19 @@ export function diagnose(report: Evidence, rules: readonly Rule[] = RULES): read
   const advise = adviseByOrigin(problems, evidence, (request) => evidence.plannedCures?.[cureKey(request)]);
   const causes = problems.map((group) => {
     const following = [...roots].flatMap(([one, root]) => (one !== root && group.includes(root) ? one : []));
-    return causeOf(group, following, new Map(remediesOf(group).map((remedy) => [remedy, advise(group, remedy)])));
+    const advice = new Map(remediesOf(group).map((remedy) => [remedy, advise(group, remedy)]));
+    const differences = differencesBeside(group, evidence);
+    return { ...causeOf(group, following, advice), ...(differences.length > 0 && { differences }) };
   });
   const restated = restatedChecks(causes, evidence.conditions);
+  const { leaderless = [] } = evidence.kubernetes ?? {};
   // Beside a fault, a difference from the file may be the hand edit that caused it.
   const hasFault = causes.some(({ severity }) => severity === 'error');
   return causes
     .filter(({ rule }) => rule !== 'change-pending' || !hasFault)
     .filter(({ rule, subject = '' }) => rule !== 'check-waits' || !restated.has(subject))
     .filter(({ rule, consequences }) => rule !== TRANSITIONS.boot || consequences.length > 0)
+    .filter(({ rule, consequences }) => rule !== TRANSITIONS.restart || consequences.length + leaderless.length > 0)
     .toSorted((left, right) => Number(left.severity === 'warning') - Number(right.severity === 'warning'));
 }
 
@@ -156,8 +163,8 @@ export function restatedChecks(causes: readonly Cause[], conditions: readonly Co
   );
 }
 
-/** The ids of the rules that report a boot and an active Ichor run. */
-const TRANSITIONS = { boot: 'node-starting', run: 'run-active' } as const;
+/** The ids of the rules that report a boot, an active Ichor run and the restart of an API server. */
+const TRANSITIONS = { boot: 'node-starting', run: 'run-active', restart: 'api-restarted' } as const;
 
 function isNormalIn(transition: RuleDetection, effect: RuleDetection): boolean {
   const normal = effect.normalDuring ?? effect.rule.normalDuring ?? [];

@@ -186,6 +186,8 @@ export interface NodeEvidence extends Partial<NodeReadings> {
 /** Data read over the Talos API. A field is absent if the node did not provide it. */
 export interface NodeReadings {
   readonly problems: readonly NodeProblem[];
+  /** The controllers of Talos whose last attempt has failed. */
+  readonly controllers?: readonly FailingController[];
   /** The node's time, taken from its newest log line. */
   readonly now: number;
   /** Keyed by source: `kernel`, `machined`, `controller-runtime`, or a service. */
@@ -233,6 +235,21 @@ export interface NodeReadings {
   readonly config: RunningConfig;
 }
 
+/** A series of failures. The times are by the node's clock. */
+export interface FailingController {
+  /** `runtime.KernelModuleSpecController` */
+  readonly name: string;
+  /** That of the last failure. */
+  readonly error: string;
+  readonly failures: number;
+  readonly firstAt: number;
+  readonly lastAt: number;
+  /** How long the last attempt ran before it failed. */
+  readonly attemptMs: number;
+  /** Present if another attempt has begun since. */
+  readonly retriedAt?: number;
+}
+
 export interface FolderSize {
   readonly path: string;
   readonly sizeBytes?: number | undefined;
@@ -273,6 +290,8 @@ export interface RunningConfig {
   readonly hasKubeProxy?: boolean;
   readonly hasFirewall: boolean;
   readonly mirrors: readonly string[];
+  /** The mirrors that have `overridePath`, but no `/v2` in their URL. */
+  readonly mirrorsWithoutApi?: readonly { readonly registry: string; readonly url: string }[];
   /** Absent in reports from earlier Ichor releases. */
   readonly nameServers?: readonly string[];
   readonly etcdQuotaBytes: number;
@@ -305,6 +324,18 @@ export interface KubernetesEvidence extends Partial<ObjectReadings> {
   /** Why nothing answers the DNS queries of pods. */
   readonly whyNoDns?: string;
   readonly dnsPlacement?: DnsPlacement;
+  /** Of the scheduler and the controller manager, those without a leader. Read only just after an API server has restarted. */
+  readonly leaderless?: readonly string[];
+  /** Present if somebody has edited the Corefile of Talos' CoreDNS. */
+  readonly corefileEdit?: CorefileEdit;
+}
+
+export interface CorefileEdit {
+  readonly editedBy: string;
+  /** The lines in which it differs from Talos' own, each after `+` or `-`. */
+  readonly lines: readonly string[];
+  /** A `hosts` plugin answers for every name, so none reaches the `kubernetes` plugin. */
+  readonly hidesServices: boolean;
 }
 
 export interface UnreadyWorkload {

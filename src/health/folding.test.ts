@@ -200,3 +200,18 @@ test('a CNI is not missing because its DaemonSet could not be read', () => {
   expect(causeOf('cni-missing', waits)).toBeDefined();
   expect(causeOf('cni-missing', waits, kube({ areDaemonSetsUnread: true }))).toBeUndefined();
 });
+
+test("static pods that Talos cannot see without the kubelet's certificate are no second problem", () => {
+  const check = {
+    name: 'static-pods',
+    stage: 'kubernetes-api',
+    state: 'failed',
+    message: 'no kube-apiserver',
+    evidence: [],
+  };
+  const request = { name: 'csr-1', signer: 'kubernetes.io/kubelet-serving', node: 'cp-1' };
+
+  const causes = diagnose(evidenceWith(cluster({ conditions: [check] }), kube({ pendingCertificates: [request] })));
+
+  expect(causes.map(({ rule }) => rule)).toEqual(['serving-certificate-pending']);
+});

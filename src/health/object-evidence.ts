@@ -8,6 +8,8 @@ export interface ObjectReadings {
   /** Admission webhooks that call a Service and fail closed. */
   readonly webhooks: readonly { readonly name: string; readonly configuration: string; readonly service: string }[];
   readonly refusals: readonly Refusal[];
+  /** The refusals that a workload's controller still reports, although their webhook no longer exists. */
+  readonly endedRefusals?: readonly Refusal[];
   /** Permissions that system components need but lack. */
   readonly denials: readonly string[];
   /** How long the control plane's pods have run without a restart. Leases and logs are unreliable right after a restart. */

@@ -74,8 +74,8 @@ export type Severity = 'error' | 'warning';
 /** Which commands an error fails, besides `ichor doctor`. `status` fails `ichor status`; `run` also fails a run such as `ichor apply`. */
 export type FailureScope = 'status' | 'run';
 
-/** A phase in which some of a node's components are expected to be down: an install or boot, or an Ichor run. */
-export type Transition = 'boot' | 'run';
+/** A phase in which some of a node's components are expected to be down: an install or boot, an Ichor run, or the minutes after an API server's restart. */
+export type Transition = 'boot' | 'run' | 'restart';
 
 /**
  * A path such as `machine.kubelet.extraArgs` or `ResolverConfig.nameservers`, without list positions. It covers all settings below it. A `quoted`
@@ -112,7 +112,7 @@ export interface Rule {
    * waiting for them. Not for a fault that a person can end while the run waits, as with power, a key or a push.
    */
   readonly finalFor?: (node: NodeEvidence) => readonly string[];
-  /** The phases (boot, Ichor run) during which this fault is expected. */
+  /** The phases (boot, Ichor run, restart of an API server) during which this fault is expected. */
   readonly normalDuring?: readonly Transition[];
   /** The health checks that report the same fault, so that a view can list only the rule. */
   readonly restates?: readonly string[];

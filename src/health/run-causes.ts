@@ -1,5 +1,5 @@
 /** The doctor's causes as a plan or a waiting run needs them: which are obstacles, and which of those no wait ends. Pure. */
-import { diagnose, type Cause } from './diagnose.ts';
+import { diagnose, type Cause, type Fault } from './diagnose.ts';
 import type { Evidence } from './evidence.ts';
 import { RULES } from './rules/all.ts';
 
@@ -57,4 +57,20 @@ export function affects(cause: Cause, nodes: readonly string[]): boolean {
 /** The cause's summary, for use inside a sentence. */
 export function causeText({ summary }: Cause): string {
   return summary.replace(/\.$/, '');
+}
+
+/** What a restart of the control plane, or the reboot of the only node, brings about by itself. */
+const OF_GAPS = new Set(['api-server-down', 'endpoint-down', 'controller-crashes', 'coredns-down']);
+
+/** All causes, except those of a gap that the plan has announced. A node's problem lets a run name them early. */
+export function causesBesideGap({ all, unusual }: RunCauses): readonly Cause[] {
+  return all.filter(({ rule }) => !OF_GAPS.has(rule) || unusual.some((other) => other.rule === rule));
+}
+
+/** The cause of a failed pod probe, if a rule knows one that does not end by itself. */
+export function probeCauseOf(evidence: Evidence): Cause | undefined {
+  const isOfProbe = ({ rule }: Fault): boolean => RULES.find(({ id }) => id === rule)?.reads?.join() === 'probe';
+  return runCausesOf(evidence).unusual.find(
+    (cause) => cause.mayPass !== true && !isOfProbe(cause) && cause.consequences.some(isOfProbe),
+  );
 }

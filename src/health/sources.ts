@@ -14,7 +14,7 @@ export type Source = (typeof DOCTOR_SOURCES)[number] | 'probe';
 export const SOURCE_TITLES: Readonly<Record<Source, string>> = {
   observation: 'the facts of the nodes, the plan and the health checks',
   symptoms: 'the failures that Talos itself reports',
-  'node-state': "the nodes' links, addresses, config and memory, and the size of etcd",
+  'node-state': "the nodes' links, addresses, config, memory and failing controllers, and the size of etcd",
   'system-workloads': 'the workloads of kube-system, APIServices and certificate requests',
   upkeep: 'backups and certificates',
   logs: 'the logs of the nodes',

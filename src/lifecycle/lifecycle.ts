@@ -345,6 +345,7 @@ function runDepsOf(deps: LifecycleDeps, observer: LiveObserver, emit: Emit, cons
       powerOf: deps.powerOf,
       bootServers: deps.bootServers,
       kubernetes: () => observer.kubernetes.session(),
+      explainProbe: (results, signal) => status.probeCause(results, sessionsOf(observer), signal),
       expireNodes: () => observer.kubernetes.expire(),
       ...(gates === undefined ? {} : { gates }),
       gateCommands: deps.gateCommands ?? [],

@@ -165,6 +165,7 @@ const NODE_KEYS = {
     'resolvers',
     'dnsError',
     'refusedPods',
+    'controllers',
   ],
   logs: ['logs', 'now'],
   connections: [
@@ -196,3 +197,13 @@ export const onlyFrom =
     if (evidence.kubernetes) for (const key of others(KUBERNETES_KEYS)) evidence.kubernetes[key] = [];
     for (const key of others({ upkeep: ['backups', 'certificates'], probe: ['probe'] })) delete evidence[key];
   };
+
+/** A controller of Talos that has just failed again. */
+export const failing = (name: string, error: string, forMs = 60_000): Change =>
+  node({ controllers: [{ name, error, failures: 9, firstAt: NOW - forMs, lastAt: NOW, attemptMs: 0 }] });
+/** A change has replaced the API server of cp-1. */
+export const apiRestart = (agoMs: number): Change =>
+  all(
+    facts({ starts: { etcd: NOW - 3_600_000, 'kube-apiserver': NOW - agoMs } }, 'cp-1'),
+    inside('config', { changedAt: NOW - agoMs - 30_000 }, 'cp-1'),
+  );

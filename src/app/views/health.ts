@@ -36,7 +36,8 @@ export function healthOf({ observation: { nodes, kubernetes }, conditions, cause
   if (nodes.every(({ reached }) => reached.kind !== 'secure')) return { word: 'unreachable', tone: 'bad', count };
   if (!isHealthy({ conditions, causes })) return { word: 'degraded', tone: 'bad', count };
   // A member of the cluster that is away has failed a check, so any other absent node is yet to be installed.
-  if (nodes.some((node) => node.reached.kind === 'secure' && !isReady(node)))
+  const isRecovering = causes.some(({ rule }) => rule === 'api-restarted');
+  if (isRecovering || nodes.some((node) => node.reached.kind === 'secure' && !isReady(node)))
     return { word: 'not ready', tone: 'warning', count };
   return { word: 'healthy', tone: 'good', count };
 }

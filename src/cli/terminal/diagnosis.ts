@@ -46,6 +46,7 @@ export function renderCause(cause: Cause, colours: Colours): string {
     `${mark} ${colours.bold(renderFault(cause))} ${colours.dim(`[${cause.rule}]`)}`,
     `  ${cause.why}`,
     ...section('Evidence:', cause.evidence),
+    ...section('Differences from the cluster file:', cause.differences ?? []),
     ...section('Consequences:', consequences.map(renderFault)),
     `  Fix: ${visibleText(cause.remedy)}`,
   ].join('\n');

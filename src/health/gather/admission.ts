@@ -2,7 +2,7 @@
 import { messageOf, ReplyError } from '../../base/errors.ts';
 import { groupBy } from '../../base/node-names.ts';
 import type { AccessQuery, LiveObject, Manifest } from '../../kubernetes/port.ts';
-import { mapAt, textAt } from '../../talos/effective/accessors.ts';
+import { listAt, mapAt, textAt } from '../../talos/effective/accessors.ts';
 import type { ObjectReadings, Refusal } from '../object-evidence.ts';
 import { isSystem } from '../object-facts.ts';
 import { warningOf, type KubernetesSource } from './kubernetes.ts';
@@ -46,7 +46,24 @@ export async function readRefusals(source: KubernetesSource): Promise<Partial<Ob
     ...tried.map((workload) => dryRun(source, dryRunPodFor(workload), { object: titleOf(workload), by: 'dry-run' })),
     ...SAMPLES.map((sample) => dryRun(source, sample, { object: `a new ${sample.kind}`, by: 'sample' })),
   ]);
-  return { refusals: [...reported, ...answers.flat()] };
+  const ended = await ofDeletedWebhooks(source, reported);
+  return {
+    refusals: [...reported.filter((one) => !ended.includes(one)), ...answers.flat()],
+    ...(ended.length > 0 && { endedRefusals: ended }),
+  };
+}
+
+/** A controller keeps its last error until it tries again, which may take a quarter of an hour. */
+async function ofDeletedWebhooks(
+  { list }: KubernetesSource,
+  refusals: readonly Refusal[],
+): Promise<readonly Refusal[]> {
+  const webhookOf = ({ message }: Refusal): string | undefined => /\bwebhook "([^"]+)"/.exec(message)?.[1];
+  const named = refusals.filter((one) => webhookOf(one) !== undefined);
+  if (named.length === 0) return [];
+  const all = await list('validatingwebhookconfigurations', 'mutatingwebhookconfigurations').catch(() => undefined);
+  const present = all?.flatMap((one) => listAt(one, 'webhooks')).map((webhook) => textAt(webhook, 'name'));
+  return named.filter((one) => present?.includes(webhookOf(one)) === false);
 }
 
 /** Builds a pod from the workload's template, for a dry run. The pod gets an owner reference, since some policies refuse pods without one. */

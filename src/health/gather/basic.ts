@@ -9,8 +9,9 @@ import { NO_ETCD_HERE, valueOf, type NodeObservation, type Observation } from '.
 import { identify } from '../../observe/inventory/inventory.ts';
 import { powerMethodReports, whyMiswired } from '../../observe/inventory/power.ts';
 import { wantedIp, type Cluster, type NodeSpec } from '../../spec/model.ts';
+import { readLeaderless, sinceApiRestart } from '../api-restart.ts';
 import type { HealthInput, HealthNode } from '../check.ts';
-import type { BackupEvidence, Evidence, NodeEvidence, NodeReadings } from '../evidence.ts';
+import type { BackupEvidence, Evidence, KubernetesEvidence, NodeEvidence, NodeReadings } from '../evidence.ts';
 import type { Expiry } from '../expiry.ts';
 import { CHEAP_SOURCES } from '../sources.ts';
 import { readSystemWorkloads } from './system-workloads.ts';
@@ -72,10 +73,14 @@ export async function gatherBasics(
   });
   if (input.kubernetes.kind === 'closed') unread.push(`Kubernetes: ${input.kubernetes.why}`);
   if (observation.missingObjects?.kind === 'unread') unread.push(`Talos' manifests: ${observation.missingObjects.why}`);
-  const [all, kubernetes] = await Promise.all([
+  const [all, workloads] = await Promise.all([
     Promise.all(nodes).then((read) => withOtherNameServers(input, read.flat(), readingOf)),
     readCluster(input, observation, onUnread('Kubernetes')),
   ]);
+  const kubernetes = workloads && {
+    ...workloads,
+    ...(await readRecovery(input, all, observation, onUnread('Kubernetes'))),
+  };
   return {
     v: 1,
     cluster: cluster.name,
@@ -123,6 +128,17 @@ async function readCluster(
     { session: kubernetes.session, signal, onUnread, silentNodes },
     isAsFile ? dns : undefined,
   );
+}
+
+async function readRecovery(
+  { kubernetes, signal }: HealthInput,
+  nodes: readonly NodeEvidence[],
+  { at }: Observation,
+  onUnread: NodeReading['onUnread'],
+): Promise<Pick<KubernetesEvidence, 'leaderless'>> {
+  if (kubernetes.kind !== 'open' || nodes.every((node) => sinceApiRestart(node, at) === undefined)) return {};
+  const reading = readLeaderless(kubernetes.session, at, signal);
+  return optional('leaderless', await reading.catch((reason: unknown) => void onUnread('Leases', reason)));
 }
 
 function baseNodeEvidence(

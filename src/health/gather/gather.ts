@@ -15,6 +15,7 @@ import { DOCTOR_SOURCES } from '../sources.ts';
 import { runProbe, type Probe } from '../pod-probe/probe.ts';
 import { ipsOf, isUp, serviceOf } from '../search.ts';
 import { createLists } from './lists.ts';
+import { readCorefileEdit } from './corefile.ts';
 import { readObjects } from './objects.ts';
 import { readPodLog } from './pod-logs.ts';
 import { isSilentMachine } from '../../observe/discovery/silences.ts';
@@ -145,8 +146,15 @@ async function gatherKubernetes({
     },
     onUnread: onUnread('Kubernetes'),
   };
-  const [pods, objects] = await Promise.all([readKubernetes(source), readObjects(source)]);
-  return { ...basics.kubernetes, ...pods, ...objects };
+  const plane = basics.nodes.find((node) => node.isControlPlane && isUp(node));
+  const [pods, objects, edit] = await Promise.all([
+    readKubernetes(source),
+    readObjects(source),
+    readCorefileEdit(session.objects, async () => plane && sessionOf(plane.name), options).catch(
+      (reason: unknown) => void source.onUnread('edits of the Corefile', reason),
+    ),
+  ]);
+  return { ...basics.kubernetes, ...pods, ...objects, ...optional('corefileEdit', edit) };
 }
 
 async function gatherProbe({

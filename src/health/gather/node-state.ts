@@ -9,6 +9,7 @@ import { linkKind } from '../../talos-api/resources/links.ts';
 import { readActiveMachineConfig } from '../../talos-api/resources/machine-config.ts';
 import { addressKind } from '../../talos-api/resources/network.ts';
 import type { NodeReadings } from '../evidence.ts';
+import { readFailingControllers } from './failing-controllers.ts';
 import { runningConfig } from './running-config.ts';
 import { isRefusedIn } from '../../observe/machine-config/refused-config.ts';
 import type { NodeProblem } from '../../observe/symptoms/problem.ts';
@@ -36,6 +37,7 @@ export async function readEach<Source extends NodeReading>(
 const READERS: Readers<NodeReading> = {
   links: readLinks,
   services: readProblems,
+  controllers: readFailingControllers,
   memory: async ({ session, options }) => ({ memory: await session.memory(options) }),
   async etcd({ session, options }) {
     const status = await readEtcdStatus({ session, options, services: await session.serviceList(options) });

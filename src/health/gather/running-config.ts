@@ -9,6 +9,9 @@ import type { RunningConfig } from '../evidence.ts';
 
 export function runningConfig(text: string): RunningConfig {
   const { links, vips, kubernetes, firewall, registries, nameservers } = effectiveConfig(configValues(text) ?? []);
+  const mirrorsWithoutApi = registries.mirrors.flatMap(({ registry, withoutApi = [] }) =>
+    withoutApi.map((url) => ({ registry, url })),
+  );
   return {
     links: links
       .filter(({ isVirtual }) => !isVirtual)
@@ -22,6 +25,7 @@ export function runningConfig(text: string): RunningConfig {
     hasKubeProxy: kubernetes.kubeProxy,
     hasFirewall: firewall.blocks || firewall.rules.length > 0,
     mirrors: registries.mirrors.flatMap(({ endpoints }) => endpoints),
+    ...(mirrorsWithoutApi.length > 0 && { mirrorsWithoutApi }),
     nameServers: nameservers,
     etcdQuotaBytes: quotaOf(text),
   };

@@ -215,7 +215,7 @@ test.each<[string, string, Change, RegExp]>([
     "perhaps a hand edit, while the file's settings are not read",
     'kubelet-bad-setting',
     all(refused, inside('wanted', { settings: undefined }), differs([MAX_PODS])),
-    /^The config of w-1 .* If the fault began with that, run `ichor apply --prune`.* Otherwise: Correct or remove/,
+    /^The config of w-1 .* If the fault began with that, run `ichor apply --prune`.* Otherwise ask `ichor doctor`\.$/,
   ],
   [
     'in the file with a secret, which only seems to differ',
@@ -295,7 +295,7 @@ test.each<[string, string, Change, RegExp]>([
     "an edit of Talos' Corefile",
     'coredns-down',
     all(corednsDown('Corefile:3 - Error'), edited('ConfigMap kube-system/coredns')),
-    /delete configmap\/coredns`, then `ichor apply`\. To keep the edit instead: Correct the Corefile/,
+    /get configmap\/coredns -o yaml` as a copy.*delete configmap\/coredns`, then `ichor apply`, then `[^`]*restart deployment coredns`\. To keep the edit instead: Correct the Corefile/,
   ],
   [
     'an edit that needs a restart after it is undone',

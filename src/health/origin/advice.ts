@@ -10,6 +10,7 @@ import { overlaps, settingName } from './match.ts';
 import {
   driftOn,
   isImage,
+  isPending,
   needsPrune,
   pathOf,
   questionOf,
@@ -62,7 +63,12 @@ function advise(remedy: Parts, traced: Traced): Parts {
   }
   const general = [...(written.length > 0 ? forFile(remedy, traced) : forNoSetting(remedy, traced)), ...afterwards];
   if (objects.length > 0)
-    return [...forEditedObjects(objects), ...afterwards, ' To keep the edit instead: ', ...general];
+    return [
+      ...forEditedObjects(objects, afterwards.length > 0),
+      ...afterwards,
+      ' To keep the edit instead: ',
+      ...general,
+    ];
   if (manifests.length > 0)
     return [
       ...general,
@@ -151,14 +157,19 @@ function withFlags(remedy: Parts, traced: Traced): Parts {
 }
 
 /** A run restores a deleted object of Talos' manifests, but leaves an edited one alone. */
-function forEditedObjects(objects: readonly ChangedObject[]): Parts {
+function forEditedObjects(objects: readonly ChangedObject[], hasOwnRestart: boolean): Parts {
   const lead = [...groupBy(objects, ({ editedBy }) => editedBy)]
     .map(([editor, own]) => `${listed(own.map(({ object }) => object))} was edited by ${editor}`)
     .join('; ');
   const confirm = [...new Set(objects.flatMap(({ addon }) => (addon ? `overwrite:addon/${addon.name}` : [])))];
   const ofTalos = objects.flatMap(({ addon, object }) => (addon === undefined ? object : []));
-  // Of Talos' workloads, only CoreDNS reloads its ConfigMap.
-  const reader = /^ConfigMap kube-system\/(kube-flannel|kube-proxy)/m.exec(ofTalos.join('\n'))?.[1];
+  // Only CoreDNS reloads its ConfigMap, and that may take minutes.
+  const reader = /^ConfigMap kube-system\/(kube-flannel|kube-proxy|coredns)/m.exec(ofTalos.join('\n'))?.[1];
+  const copies = ofTalos.flatMap((object) => {
+    const [, namespace = '', name] = /^ConfigMap ([^/]+)\/(.*)$/.exec(object) ?? [];
+    const command = inspect('kubectl -n', namespace, 'get', `configmap/${name}`, '-o', 'yaml');
+    return name === undefined ? [] : [' Save the output of ', command, ' as a copy of the edit.'];
+  });
   // A rollback keeps the pods that still work. It goes back one revision, which may be an edited one too.
   const rollbacks = ofTalos.flatMap((object) => {
     const [, kind, namespace = '', name = ''] = /^(Deployment|DaemonSet) ([^/]+)\/(.*)$/.exec(object) ?? [];
@@ -167,16 +178,25 @@ function forEditedObjects(objects: readonly ChangedObject[]): Parts {
       : [conditional('kubectl -n', namespace, 'rollout', 'undo', `${kind.toLowerCase()}/${name}`)];
   });
   return [
-    `${lead}. To undo that, run `,
+    `${lead}.`,
+    ...copies,
+    ` To undo ${copies.length > 0 ? 'the edit' : 'that'}, run `,
     ...rollbacks.flatMap((command, index) => [
       command,
       index < rollbacks.length - 1 ? ' and ' : '. Only if the fault stays, run ',
     ]),
     ...ofTalos.flatMap((object) => [deleteCommand(object), ', then ']),
     { ...conditional('ichor apply'), ...(confirm.length > 0 && { confirm }) },
-    ...(reader === undefined
+    ...(reader === undefined || (reader === 'coredns' && hasOwnRestart)
       ? []
-      : [', then ', conditional('kubectl -n kube-system rollout restart daemonset', reader)]),
+      : [
+          ', then ',
+          conditional(
+            'kubectl -n kube-system rollout restart',
+            reader === 'coredns' ? 'deployment' : 'daemonset',
+            reader,
+          ),
+        ]),
     rollbacks.length > 0 ? '. Its pods are down in between.' : '.',
   ];
 }
@@ -200,7 +220,11 @@ function withUnknownOrigin(general: Parts, remedy: Parts, traced: Traced): Parts
   const drifted = nodes
     .flatMap(driftOn)
     .filter((one) => canUndo(one) && !isClaimed(one) && !isImage(one))
-    .filter((one) => isListed(one) || (follows.length > 0 && one.change !== 'added' && one.wasFound !== true));
+    .filter(
+      (one) =>
+        isListed(one) ||
+        (follows.length > 0 && one.change !== 'added' && one.wasFound !== true && !isPending(one, evidence)),
+    );
   if (drifted.length === 0) return general;
   const undo = undoOf({ ...elsewhere, drifted: [...drifted, ...elsewhere.drifted] }, evidence, traced.findPlan);
   const advice: Parts = [
@@ -210,7 +234,11 @@ function withUnknownOrigin(general: Parts, remedy: Parts, traced: Traced): Parts
     ...sideEffects(undo, traced),
   ];
   const isLikely = drifted.some((one) => isListed(one) && needsPrune(one) && one.wasFound !== true);
-  return isLikely ? [...advice, ' Otherwise: ', ...general] : [...general, ' ', ...advice];
+  if (!isLikely) return [...general, ' ', ...advice];
+  // Without the file's settings, the rule's own advice could only list every other way.
+  return traced.isComplete
+    ? [...advice, ' Otherwise: ', ...general]
+    : [...advice, ' Otherwise ask ', inspect('ichor doctor'), '.'];
 }
 
 function sideEffects({ isProven, notes }: Undo, { elsewhere, drifted: own }: Traced): Parts {

@@ -2,6 +2,7 @@
 import { isWithinPath, type ConfigDifference } from '../../observe/machine-config/diff.ts';
 import { SECRET } from '../../observe/machine-config/redact.ts';
 import type { ChangedObject, Evidence, FileSetting, NodeEvidence } from '../evidence.ts';
+import { pendingOn } from '../pending-edits.ts';
 import type { Problem, SettingPattern } from '../rule.ts';
 import { isUp } from '../search.ts';
 import { overlaps, placeOf, quotedPart, quotesKey, settingName, type Place } from './match.ts';
@@ -145,7 +146,7 @@ function withReplacedEntries(atFault: readonly Drift[], suspects: readonly Drift
 }
 
 /** True for a new version in the file. An image that was set by hand has another name, or a version that no kubelet runs. */
-function isUpgrade(difference: Drift, { nodes }: Evidence): boolean {
+export function isUpgrade(difference: Drift, { nodes }: Evidence): boolean {
   const [from, to] = [difference.from, difference.to].map((image = '') => /^(.*):(v[\d.]+)/.exec(image));
   const runs = nodes.map(({ facts }) => facts.kubernetesNode?.kubelet ?? []).flat();
   return isKubernetesImage(difference) && from?.[1] === to?.[1] && runs.includes(from?.[2] ?? '');
@@ -204,4 +205,9 @@ function changedObjects(problem: Problem, { changedObjects: all = [] }: Evidence
   return all.filter(
     (one) => belongs(one) && (one.editedBy === undefined || objects.kinds.includes(one.object.replace(/ .*/, ''))),
   );
+}
+
+/** True if the record proves that the file was edited there, so that the node still has the value that it had. */
+export function isPending({ node, document, path }: Drift, { pending }: Evidence): boolean {
+  return pendingOn(pending, node).settings.some((one) => one.document === document && one.path === path);
 }

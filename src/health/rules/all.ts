@@ -177,6 +177,11 @@ import { versionOwnerBehind } from './upkeep/version-owner-behind.ts';
 import { bootMediumAttached } from './install/boot-medium-attached.ts';
 import { changePending } from './config/change-pending.ts';
 import { planFinding } from './upkeep/plan-finding.ts';
+import { talosControllerFails } from './machines/talos-controller-fails.ts';
+import { apiRestarted } from './kubernetes/api-restarted.ts';
+import { hostnameChanged } from './machines/hostname-changed.ts';
+import { addressChanged } from './network/address-changed.ts';
+import { corefileEdited } from './objects/corefile-edited.ts';
 
 export const RULES: readonly Rule[] = [
   ...COMMON_MESSAGE_RULES,
@@ -191,6 +196,7 @@ export const RULES: readonly Rule[] = [
   otherMachine,
   clonedMachine,
   duplicateHostname,
+  hostnameChanged,
   memoryLow,
   clockWrong,
   timeNotSynced,
@@ -198,6 +204,7 @@ export const RULES: readonly Rule[] = [
   cpuTooOld,
   linkMissing,
   bondPortDown,
+  addressChanged,
   realtekFirmware,
   broadcomFirmware,
   addressOnTwoLinks,
@@ -349,11 +356,14 @@ export const RULES: readonly Rule[] = [
   configStaged,
   settingNotInEffect,
   endpointDown,
+  corefileEdited,
+  apiRestarted,
   secondArgocd,
   gitopsNotInSync,
   checkWaits,
   changePending,
   planFinding,
   talosControllerPanics,
+  talosControllerFails,
   bootStuck,
 ];

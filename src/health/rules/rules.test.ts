@@ -2,6 +2,8 @@ import { readdirSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import {
   all,
+  apiRestart,
+  failing,
   cluster,
   dnsPods,
   evidenceWith,
@@ -313,9 +315,27 @@ const CASES: Readonly<Record<string, readonly Change[]>> = {
     'kubelet',
   ),
   'extension-crashes': crashes('ext-nut-client'),
-  'module-not-loaded': logged(
-    'controller-runtime',
-    '{"controller": "runtime.KernelModuleSpecController", "error": "error loading module \\"zfs\\""}',
+  'module-not-loaded': both(
+    (ms) => failing('runtime.KernelModuleSpecController', 'error loading module "zfs": not found', ms),
+    60_000,
+    2_000,
+  ),
+  'talos-controller-fails': both((error) => failing('k8s.AnyController', error), 'invalid argument', 'i/o timeout'),
+  'api-restarted': both(apiRestart, 20_000, 200_000),
+  'corefile-edited': [kube({ corefileEdit: { editedBy: 'kubectl', lines: ['+ log'], hidesServices: false } }), all()],
+  'hostname-changed': both(
+    (to) =>
+      all(
+        facts({ config: { differences: [{ document: 'HostnameConfig', path: 'hostname', from: 'other', to }] } }),
+        kube({ nodes: [{ name: 'w-1', conditions: [] }] }),
+      ),
+    'w-1',
+    'w-2',
+  ),
+  'address-changed': both(
+    (ip) => all(finding('renumbered'), node({ addresses: [] }), theNode({ ready: false, internalIps: [ip] })),
+    '10.0.4.21',
+    '10.0.4.57',
   ),
   'nvidia-driver': kernel(
     'NVRM: API mismatch: the client has the version 580.1',

@@ -43,6 +43,7 @@ import { confirmText, consentTokens } from '../core/consent/consent.ts';
 import { noteNewCluster, withKubeconfigHint } from './new-cluster-note.ts';
 import { spreadDns } from './spread-dns.ts';
 import { asWritten } from '../../observe/machine-config/as-written.ts';
+import { hasUndecidedFailure } from '../../health/failing-controllers.ts';
 import { isObstacle } from '../../health/run-causes.ts';
 
 /** How long to wait after the last step for components that start on their own, such as CoreDNS. */
@@ -242,9 +243,9 @@ function healthWaitPolicy({ progress }: Run, checksMs: number): AssessTimeouts {
   return {
     checksMs,
     causesMs: SETTLE_MS,
-    isOpen: ({ causes, conditions }) =>
+    isOpen: ({ causes, conditions, evidence }) =>
       (checksMs > 0 && causes.some(({ mayPass, fails }) => mayPass === true && fails === 'run')) ||
-      (progress.outcomes.length > 0 && conditions.some(isStarting)),
+      (progress.outcomes.length > 0 && (conditions.some(isStarting) || hasUndecidedFailure(evidence))),
   };
 }
 

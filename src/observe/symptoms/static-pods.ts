@@ -67,6 +67,7 @@ async function podProblem(source: ProblemSource, pod: Pod): Promise<NodeProblem 
     service,
     message: `${service} keeps crashing${line === '' ? '' : `: ${condenseMessage(line)}`}`,
     hint: `\`ichor logs NODE ${service}\` shows its log.`,
+    ...(handover !== undefined && service !== 'kube-apiserver' && { isHandover: true }),
     ...(refused && { refused: { ...refused, image: pod.image } }),
   };
 }

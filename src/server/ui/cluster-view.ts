@@ -327,7 +327,7 @@ export function doctorView(
       nodes: cause.nodes,
       text: textOf(cause),
       why: cause.why,
-      evidence: cause.evidence,
+      evidence: [...cause.evidence, ...(cause.differences ?? [])],
       consequences: cause.consequences.filter(({ rule }) => !rule.startsWith('check-')).map(textOf),
       remedy: cause.remedy,
     })),

@@ -89,7 +89,7 @@ function coreDnsObjects({ dnsDomain }: ConfigFacts, version: string): readonly T
   const tolerations = taints.map((key) => ({ key, operator: 'Exists', effect: 'NoSchedule' }));
   const container = { name: 'coredns', image: `registry.k8s.io/coredns/coredns:${version}` };
   return [
-    configMap('coredns', { Corefile: `.:53 { kubernetes ${dnsDomain} in-addr.arpa ip6.arpa }` }),
+    configMap('coredns', { Corefile: `.:53 {\n    kubernetes ${dnsDomain} in-addr.arpa ip6.arpa\n}\n` }),
     {
       apiVersion: 'apps/v1',
       kind: 'Deployment',

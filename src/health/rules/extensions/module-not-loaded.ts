@@ -1,20 +1,28 @@
 import type { Rule } from '../../rule.ts';
-import { inLogs } from '../../search.ts';
+import { lastingFailures } from '../../failing-controllers.ts';
+import { lastQuotedLines, logSinceChange, onNodes } from '../../search.ts';
 import { conditional } from '../../remedy.ts';
 import { KERNEL_MODULES } from '../settings.ts';
 
 export const moduleNotLoaded: Rule = {
   id: 'module-not-loaded',
   component: 'extensions',
-  reads: ['logs'],
+  reads: ['node-state'],
   title: 'A kernel module cannot be loaded',
-  why: 'The config lists the module, but the image lacks the extension that provides it.',
+  why: 'The config lists the module, but its name or a parameter is wrong, or the image lacks the extension that provides it.',
   settings: KERNEL_MODULES,
   remedy: [
-    "Add the module's extension to the cluster file, or remove the module. Then run ",
+    "Correct the module's name, add its extension to the cluster file, or remove the module. Then run ",
     conditional('ichor apply'),
     '.',
   ],
   texts: { talos: ['KernelModuleSpecController … error loading module'] },
-  find: inLogs('controller-runtime'),
+  find: onNodes((node, evidence, matches) => {
+    const failing = lastingFailures(node, evidence).filter(({ name, error }) => matches(`${name} ${error}`));
+    const logged = lastQuotedLines(logSinceChange(node, 'controller-runtime').filter(matches), 1);
+    return {
+      evidence:
+        failing.length > 0 ? failing.map(({ error }) => error) : logged.map((line) => `controller-runtime: ${line}`),
+    };
+  }),
 };

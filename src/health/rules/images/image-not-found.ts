@@ -1,5 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { failedPulls, onAnyNode, podsWithFailedPull } from '../../search.ts';
+import { conditional } from '../../remedy.ts';
 import { MIRRORS, IMAGES, WORKLOAD_OBJECTS } from '../settings.ts';
 
 export const imageNotFound: Rule = {
@@ -8,7 +9,7 @@ export const imageNotFound: Rule = {
   reads: ['symptoms'],
   restates: ['no-diagnostics'],
   title: 'The registry does not have the image',
-  why: 'Its name or tag is wrong, or a mirror lacks it. A mirror whose URL has a path needs `overridePath`.',
+  why: 'Its name or tag is wrong, or a mirror lacks it. A mirror whose URL has a path needs `overridePath`, and then `/v2` in that path.',
   settings: [...MIRRORS, ...IMAGES],
   objects: { kinds: WORKLOAD_OBJECTS },
   remedy: "Correct the image or the mirror in the file, or in the pod's manifest.",
@@ -16,6 +17,24 @@ export const imageNotFound: Rule = {
   find: onAnyNode((node, evidence, matches) => {
     const pulls = failedPulls(node, evidence, matches);
     const pods = podsWithFailedPull(node, evidence, matches).map(({ name }) => name);
+    const mirror = node.config?.mirrorsWithoutApi?.find(
+      ({ registry }) => registry === '*' || pulls.evidence.some((line) => line.includes(`"${registry}/`)),
+    );
+    if (mirror !== undefined && pulls.evidence.length > 0)
+      return {
+        ...pulls,
+        message: 'A registry mirror is asked at the wrong path',
+        evidence: [
+          `the mirror ${mirror.url} for ${mirror.registry} has \`overridePath\`, but no \`/v2\` in its URL`,
+          ...pulls.evidence,
+        ],
+        settings: MIRRORS,
+        remedy: [
+          'Remove `overridePath` from the mirror, or add `/v2` to its URL, and run ',
+          conditional('ichor apply'),
+          '.',
+        ],
+      };
     // The machine config names the images of Talos' services and of kube-system, but none of an application.
     if (pulls.isConfined !== true || pods.some((name) => name.startsWith('kube-system/'))) return pulls;
     const named = pods.length > 3 ? `${pods.slice(0, 2).join(', ')} and ${pods.length - 2} more` : pods.join(', ');

@@ -25,7 +25,8 @@ export const checkFails: Rule = {
         subject: name,
         follows: possibleCauses(name, stage),
         ...(name === 'coredns' && { workloads: [COREDNS] }),
-        normalDuring: isLasting === true ? [] : ['boot', 'run'],
+        normalDuring:
+          isLasting === true ? [] : stage === 'kubernetes-api' ? ['boot', 'run', 'restart'] : ['boot', 'run'],
         mayPass: quotesTimeout(message),
         message: `A health check fails: ${conditionLabel({ name, title })}`,
         involves: namesOf(nodes),

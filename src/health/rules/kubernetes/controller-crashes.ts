@@ -6,6 +6,12 @@ import { failingService } from '../../facts.ts';
 
 const CONTROLLERS = /^kube-(scheduler|controller-manager)/;
 
+const AFTER_HANDOVER = [
+  'It has lost the API server. If that has just restarted, wait five minutes. Otherwise correct what makes etcd or the API server slow: ',
+  inspect('ichor logs NODE kube-apiserver'),
+  ' shows its log.',
+];
+
 export const controllerCrashes: Rule = {
   id: 'controller-crashes',
   component: 'controllers',
@@ -23,6 +29,9 @@ export const controllerCrashes: Rule = {
   ],
   find: onNodes((node) => {
     const evidence = crashesOf(node, CONTROLLERS);
+    const crashes = (node.problems ?? []).filter(({ message }) => evidence.includes(message));
+    if (crashes.every(({ isHandover }) => isHandover))
+      return { evidence, normalDuring: ['boot', 'run', 'restart'], remedy: AFTER_HANDOVER };
     return { evidence, settings: staticPodSettings(evidence), renews: failingService(node, CONTROLLERS) };
   }),
 };

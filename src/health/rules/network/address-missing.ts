@@ -1,6 +1,7 @@
 import type { Rule } from '../../rule.ts';
 import { ipsOf, onNodes } from '../../search.ts';
 import { conditional, inspect } from '../../remedy.ts';
+import { staleAddressLines } from './address-changed.ts';
 import { pendingOn } from '../../pending-edits.ts';
 
 export const addressMissing: Rule = {
@@ -13,7 +14,9 @@ export const addressMissing: Rule = {
   why: 'Its config is for a link that is down or missing, or was never applied. Or the DHCP server has leased it another address than the reserved one.',
   settings: [],
   remedy: [inspect('ichor plan'), ' shows the difference, and ', conditional('ichor apply'), ' changes the address.'],
-  find: onNodes((node, { findings, pending }) => {
+  find: onNodes((node, evidence) => {
+    const { findings, pending } = evidence;
+    if (staleAddressLines(node, evidence).length > 0) return false;
     const { address } = node.wanted;
     if (address === undefined || node.addresses === undefined || ipsOf(node).includes(address)) return false;
     const lease = findings.find((one) => one.rule === 'reservation-differs' && one.node === node.name);

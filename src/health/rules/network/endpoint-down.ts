@@ -31,7 +31,7 @@ export const endpointDown: Rule = {
   remedy:
     'Check which machine answers at that address: a load balancer must forward to the control planes, and no other machine may have the VIP.',
   follows: ['machine', 'link', 'etcd', 'control-plane', 'api', 'endpoint'],
-  normalDuring: ['boot', 'run'],
+  normalDuring: ['boot', 'run', 'restart'],
   restates: ['endpoint'],
   find: onCluster((evidence) => {
     const { message = '', failure } = evidence.conditions.find(({ name }) => name === 'endpoint') ?? {};
@@ -41,6 +41,8 @@ export const endpointDown: Rule = {
     const isTaken = holder?.facts.apiServer?.isReady === true && (failure === 'refused' || failure === 'certificate');
     return {
       ...FAILURE_TEXTS[failure],
+      // No setting of a node has a part in this computer's DNS.
+      ...(failure === 'unresolved' && { settings: [], normalDuring: ['boot', 'run'] }),
       ...(isTaken && {
         message: 'Another machine or a firewall answers for the VIP',
         remedy: `Look the VIP up with \`arp -a\`. If its MAC is not that of ${holder.name}, give that machine another address. Otherwise check the endpoint's port and the firewalls.`,

@@ -7,6 +7,7 @@ export const kubeprismRefuses: Rule = {
   component: 'cni',
   follows: ['api'],
   reads: ['pods'],
+  normalDuring: ['restart'],
   title: 'Pods cannot reach KubePrism',
   why: 'The CNI calls the API server at localhost:7445, and KubePrism is off or knows no healthy API server.',
   settings: ['machine.features.kubePrism', 'KubePrismConfig'],

@@ -9,7 +9,7 @@ export const controllerIdle: Rule = {
   component: 'controllers',
   follows: ['machine', 'peers', 'etcd', 'control-plane', 'api', 'permissions', 'controllers'],
   reads: ['objects'],
-  normalDuring: ['boot', 'run'],
+  normalDuring: ['boot', 'run', 'restart'],
   title: 'The scheduler or the controller manager is inactive',
   why: 'Only the instance that holds the Lease is active. Without a holder, existing pods keep running, but nothing new is created, scheduled or cleaned up.',
   settings: [...CONTROLLER_MANAGER, ...SCHEDULER],

@@ -9,7 +9,7 @@ export const kubeletSilent: Rule = {
   component: 'node',
   follows: ['machine', 'link', 'time', 'peers', 'runtime', 'etcd', 'kubelet', 'control-plane', 'api', 'endpoint'],
   reads: ['objects'],
-  normalDuring: ['boot', 'run'],
+  normalDuring: ['boot', 'run', 'restart'],
   title: 'The kubelet has stopped reporting',
   why: 'The kubelet hangs, or the API server does not accept its requests. Its Node still shows as Ready, and will soon be NotReady.',
   settings: KUBELET_OPTIONS,

@@ -9,7 +9,7 @@ export const kubeletUnreachable: Rule = {
   follows: ['machine', 'link', 'peers', 'runtime', 'kubelet', 'node'],
   produces: [],
   reads: ['objects'],
-  normalDuring: ['boot', 'run'],
+  normalDuring: ['boot', 'run', 'restart'],
   title: 'The API server cannot call the kubelet',
   why: "`kubectl logs`, `exec` and `port-forward` fail for the node's pods, although its Node is Ready.",
   settings: [

@@ -24,6 +24,15 @@ export const webhookDown: Rule = {
     const failures = refusals.filter(
       ({ message }) => matches(message) && !starting.some(({ name }) => message.includes(`"${name}"`)),
     );
+    const ended = evidence.kubernetes?.endedRefusals ?? [];
+    if (down.length + failures.length === 0)
+      return {
+        severity: 'warning',
+        message: 'A webhook that refused pods is gone, and Kubernetes has yet to try again',
+        evidence: ended.map(({ object, message }) => `${object}: ${refusalText(message)}`),
+        remedy:
+          'Wait: the pause between tries grows to 17 minutes at most. A rollout restart of the workload ends it at once.',
+      };
     return {
       ...(down.length > 0 && {
         remedy: [

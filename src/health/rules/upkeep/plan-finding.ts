@@ -41,6 +41,7 @@ const SAME_FAULT: Readonly<Record<string, readonly string[]>> = {
   'node-disk-pressure': ['disk-full'],
   'not-in-effect': ['setting-not-in-effect'],
   'other-next-boot': ['next-boot-differs'],
+  renumbered: ['address-changed'],
   'stored-config': ['config-staged'],
   'talos-downgrade': ['talos-version-differs'],
   'volume-disk-foreign': ['volume-without-room'],

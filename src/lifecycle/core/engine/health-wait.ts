@@ -1,7 +1,7 @@
 /** Explains the wait for health at the end of a run. No step is left to repair anything then, so every final state ends it. */
 import { monotonic, type Clock } from '../../../base/system.ts';
 import type { Condition } from '../../../health/condition.ts';
-import { causeText } from '../../../health/run-causes.ts';
+import { causesBesideGap, causeText } from '../../../health/run-causes.ts';
 import type { Diagnoses } from './diagnoses.ts';
 import type { Emit } from './engine.ts';
 import { EXCUSED_MS, STALLED_MS } from './wait-cause.ts';
@@ -20,7 +20,8 @@ export function followHealthWait(
     if (!hasProblem && monotonic(clock) - since < STALLED_MS) return false;
     diagnoses.request(since);
     const [latest] = diagnoses.since(since);
-    const causes = hasProblem || monotonic(clock) - since >= EXCUSED_MS ? latest?.all : latest?.unusual;
+    const early = latest && (hasProblem ? causesBesideGap(latest) : latest.unusual);
+    const causes = monotonic(clock) - since >= EXCUSED_MS ? latest?.all : early;
     const cause = causes?.find(({ nodes }) => !nodes.some((name) => absent.includes(name)));
     if (cause !== undefined && !reported.has(cause.rule)) {
       reported.add(cause.rule);

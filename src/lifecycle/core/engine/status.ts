@@ -1,5 +1,5 @@
 /** Connects the assessment of a cluster to the observer, for `status` and for the end of a run. */
-import type { ActiveRun } from '../../../health/evidence.ts';
+import type { ActiveRun, Evidence } from '../../../health/evidence.ts';
 import type { Upkeep } from '../../../health/gather/basic.ts';
 import { prefetchSpotChecks } from '../../../health/gather/spot-checks.ts';
 import { RECORD_NAMESPACE, RECORDS } from '../../../kubernetes/records.ts';
@@ -17,7 +17,12 @@ import { askingEndpointAhead, openEndpoint } from '../../../observe/observer/end
 import type { PendingEdits } from '../../../health/pending-edits.ts';
 import { readRecord } from '../../../observe/observer/former-settings.ts';
 import { findPendingEdits } from '../plan/find-pending-edits.ts';
-import { runCausesOf, type RunCauses } from '../../../health/run-causes.ts';
+import type { GatherOptions } from '../../../health/gather/gather.ts';
+import type { ProbeResult } from '../../../health/object-evidence.ts';
+import { causeText, probeCauseOf, runCausesOf, type RunCauses } from '../../../health/run-causes.ts';
+import { DOCTOR_SOURCES } from '../../../health/sources.ts';
+import { SECRET } from '../../../observe/machine-config/redact.ts';
+import type { ProbeCause } from '../step/step-context.ts';
 import type { Plan } from '../plan/plan.ts';
 import { Diagnoses } from './diagnoses.ts';
 import { followHealthWait } from './health-wait.ts';
@@ -110,6 +115,28 @@ export class StatusReader {
 
   /** Diagnoses the cluster for a plan or a wait, from the evidence of `status`. Emits nothing, and leaves out backups and certificates. */
   async causes(signal: AbortSignal, known?: Planned): Promise<RunCauses> {
+    return runCausesOf(await this.#basics(signal, known));
+  }
+
+  /** Diagnoses a failed pod probe from all of the doctor's evidence. */
+  async probeCause(
+    probe: readonly ProbeResult[],
+    sessions: GatherOptions['sessions'],
+    signal: AbortSignal,
+  ): Promise<ProbeCause | undefined> {
+    // The doctor's readers are loaded only by a run that needs them.
+    const { gatherEvidence } = await import('../../../health/gather/gather.ts');
+    const secrets: string[] = [];
+    const onSecrets = (values: readonly string[]): void => void secrets.push(...values.filter(Boolean));
+    const options = { sessions, clock: this.#deps.clock, findings: [], onSecrets };
+    const evidence = await gatherEvidence(await this.#basics(signal), options, signal);
+    const cause = probeCauseOf({ ...evidence, probe, sources: [...DOCTOR_SOURCES, 'probe'] });
+    // The run's redactor does not know a secret that somebody has set on a node.
+    const hidden = (text: string): string => secrets.reduce((rest, secret) => rest.replaceAll(secret, SECRET), text);
+    return cause && { message: hidden(`${causeText(cause)} [${cause.rule}]`), hint: hidden(cause.remedy) };
+  }
+
+  async #basics(signal: AbortSignal, known?: Planned): Promise<Evidence> {
     const deps: AssessDeps = {
       clock: this.#deps.clock,
       read: async () => {
@@ -120,7 +147,7 @@ export class StatusReader {
       findRun: async () => undefined,
       readUpkeep: async () => undefined,
     };
-    return runCausesOf((await assessOnce(deps, 0, known)).evidence);
+    return (await assessOnce(deps, 0, known)).evidence;
   }
 
   #observe(signal: AbortSignal): Promise<Observation> {

@@ -2,7 +2,7 @@
 import { IchorError } from '../../../base/errors.ts';
 import { monotonic } from '../../../base/system.ts';
 import type { Cause } from '../../../health/diagnose.ts';
-import { affects, causeText, type FinalState } from '../../../health/run-causes.ts';
+import { affects, causesBesideGap, causeText, type FinalState, type RunCauses } from '../../../health/run-causes.ts';
 import { hasRebooted } from '../../../observe/facts/boot-id.ts';
 import { nodeIn, valueOf, type Observation } from '../../../observe/facts/observation.ts';
 import { withReadCache } from '../../../observe/observer/cached-session.ts';
@@ -11,7 +11,7 @@ import type { NodeProblem } from '../../../observe/symptoms/problem.ts';
 import { serviceWaits } from '../../../observe/symptoms/services.ts';
 import { deadEndOf, deadEndOfTurn, nodesOfStep, withoutRepairable } from '../plan/dead-ends.ts';
 import { openNode } from '../step/change-node.ts';
-import { acceptsConfigChanges } from '../step/repairs.ts';
+import { acceptsConfigChanges, isRepair } from '../step/repairs.ts';
 import type { StepTools } from '../step/step-context.ts';
 import { traitsOf } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
@@ -107,7 +107,7 @@ export class WaitCauses {
     const changedAt = Math.max(this.#since, this.#changed.at);
     this.#round.diagnoses.request(changedAt);
     const deadEnd = this.#deadEnd(wait, nodes, hasActed);
-    const cause = deadEnd?.cause ?? this.#causeOn(nodes, changedAt, !hasProblem && now - this.#since < EXCUSED_MS);
+    const cause = deadEnd?.cause ?? this.#causeOn(nodes, changedAt, { isEarly: now - this.#since < EXCUSED_MS, isDue });
     return (
       cause && {
         rule: cause.rule,
@@ -133,8 +133,22 @@ export class WaitCauses {
     return Math.max(estimateMs, answering.length === 0 && waitsFor.length > 0 ? 2 * EXCUSED_MS : STALLED_MS);
   }
 
-  #causeOn(nodes: readonly string[], since: number, isExcused: boolean): Cause | undefined {
-    const { diagnoses, disruptions, endedAt } = this.#round;
+  #causeOn(
+    nodes: readonly string[],
+    since: number,
+    { isEarly, isDue }: Readonly<Record<'isEarly' | 'isDue', boolean>>,
+  ): Cause | undefined {
+    const { diagnoses, disruptions, endedAt, open } = this.#round;
+    const repairs = [...open].filter((step) => isRepair(step) && (isDue || step !== this.#step));
+    // Its advice would be to start the run that is going on.
+    const isBeingRepaired = (cause: Cause): boolean =>
+      cause.commands?.some(({ argv }) => argv[0] === 'ichor' && argv[1] === 'apply') === true &&
+      repairs.some(({ node = '' }) => affects(cause, [node]));
+    const causesOf = (diagnosis: RunCauses): readonly Cause[] => {
+      if (!isEarly) return diagnosis.all;
+      const causes = this.#problems.length > 0 ? causesBesideGap(diagnosis) : diagnosis.unusual;
+      return causes.filter((cause) => !isBeingRepaired(cause));
+    };
     const disrupted = disruptions.inProgress().map(({ node }) => node);
     const isOfOtherStep = (cause: Cause, seenAt: number): boolean =>
       cause.nodes.length > 0 &&
@@ -144,9 +158,7 @@ export class WaitCauses {
     return diagnoses
       .since(since)
       .slice(0, hasCrash(this.#problems) ? 2 : 1)
-      .flatMap(({ all, unusual, startedAt }) =>
-        (isExcused ? unusual : all).filter((cause) => !isOfOtherStep(cause, startedAt)),
-      )
+      .flatMap((diagnosis) => causesOf(diagnosis).filter((cause) => !isOfOtherStep(cause, diagnosis.startedAt)))
       .find((cause) => affects(cause, nodes));
   }
 

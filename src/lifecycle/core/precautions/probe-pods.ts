@@ -7,7 +7,7 @@ import { faultsText, probeFaults, type ProbeFault } from '../../../health/pod-pr
 import { runProbe } from '../../../health/pod-probe/probe.ts';
 import { NO_OUTCOME } from '../step/outcome.ts';
 import { probeSetting, readyNodes } from '../step/probe-setting.ts';
-import type { ActionOutcome, ProbeMemory, StepContext } from '../step/step-context.ts';
+import type { ActionOutcome, ProbeCause, ProbeMemory, StepContext } from '../step/step-context.ts';
 import { defineStep, done, due } from '../step/step-kind.ts';
 import type { ClusterStep, Step, Texts } from '../step/step.ts';
 
@@ -35,13 +35,18 @@ const MOMENTS = {
 };
 const DOCTOR_HINT = '`ichor doctor --probe` repeats the test and looks for the cause.';
 const FAILURE_HINTS = {
-  repair: `The repair stays in place, and the changes that wait for it were not made. ${DOCTOR_HINT}`,
-  canary: `The canary keeps its change, and the nodes after it wait until the test passes. Correct the file and run this again, or remove \`limits.canary\` to go on anyway. ${DOCTOR_HINT}`,
+  before: '',
+  after: 'The changes stay in place.',
+  repair: 'The repair stays in place, and the changes that wait for it were not made.',
+  canary:
+    'The canary keeps its change, and the nodes after it wait until the test passes. Correct the file and run this again, or remove `limits.canary` to go on anyway.',
 };
 const SUBJECT = 'pod traffic, Services and DNS';
 /** How long proxies, CNI agents and CoreDNS may take to recover from the change. */
 const PATIENCE_MS = 3 * 60_000;
 const PAUSE_MS = 15_000;
+/** A diagnosis reads the whole cluster, so it is made at every third of the tries that fail alike. */
+const SAME_FAILURES = 3;
 
 export const probePods = defineStep<ClusterStep<ProbeArguments>>({
   kind: 'probe-pods',
@@ -106,22 +111,45 @@ async function probeAfter(args: ProbeArguments, context: StepContext, memory: Pr
     (results.length === 0 && expectsApi) ||
     faults.some(({ history }) => mustPass || history !== 'old') ||
     results.some(({ kind, node }) => kind !== 'tested' && wasTested.has(node));
-  if (mayImprove && !isLastTry && args.mayDefer !== true) {
+  const mayRetry = mayImprove && args.mayDefer !== true;
+  const cause = mayRetry ? await lastingCause(faults, results, context, memory) : undefined;
+  if (mayRetry && !isLastTry && cause === undefined) {
     await sleep(clock, PAUSE_MS, signal);
     return { kind: 'retry', why: `the test pods to pass (${evidence})` };
   }
-  memory.since = undefined;
+  [memory.since, memory.repeats] = [undefined, undefined];
   if (mayImprove && args.mayDefer === true)
     return { kind: 'accepted', evidence: `${evidence}; the test is repeated when all changes are done` };
   const broken = faults.filter(({ history }) => mustPass || history === 'broke');
   if (broken.length > 0)
-    throw new IchorError('failed', `${faultsText(broken)}${mustPass ? '' : '. That worked before the change'}`, {
-      hint: when === 'repair' || when === 'canary' ? FAILURE_HINTS[when] : `The changes stay in place. ${DOCTOR_HINT}`,
-    });
+    throw new IchorError(
+      'failed',
+      `${faultsText(broken)}${mustPass ? '' : '. That worked before the change'}${cause ? `. ${cause.message}` : ''}`,
+      {
+        hint: `${FAILURE_HINTS[when]} ${cause?.hint ?? DOCTOR_HINT}`,
+      },
+    );
   await notePassed(args, results, memory);
   const isClean = faults.length === 0 && results.length > 0 && testedNodes(results).length === results.length;
   if (!isClean && when === 'after') report(`${evidence}. ${adviceOn(faults)}`, 'notice');
   return { kind: 'accepted', evidence };
+}
+
+async function lastingCause(
+  faults: readonly ProbeFault[],
+  results: readonly ProbeResult[],
+  { explainProbe, signal }: StepContext,
+  memory: ProbeMemory,
+): Promise<ProbeCause | undefined> {
+  const key = faults
+    .map(({ node, what }) => `${node} ${what}`)
+    .toSorted()
+    .join();
+  const count = memory.repeats?.faults === key ? memory.repeats.count + 1 : 1;
+  memory.repeats = { faults: key, count };
+  if (faults.length === 0 || count % SAME_FAILURES !== 0) return undefined;
+  // A diagnosis that fails names no cause, and ends no wait.
+  return explainProbe?.(results, signal).catch(() => void signal.throwIfAborted());
 }
 
 /** Only the closing probe answers for all that an earlier run broke. Otherwise the correction would never get past the canary. */

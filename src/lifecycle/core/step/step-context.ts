@@ -79,6 +79,8 @@ export interface StepTools {
   /** Saves the Secrets that the cluster file lists under `keep`, and resolves with the path of the saved file. */
   readonly saveKept: (signal: AbortSignal) => Promise<string>;
   readonly probes?: ProbeMemory;
+  /** Asks the doctor's rules why a pod probe fails. Undefined unless they know a cause that lasts. */
+  readonly explainProbe?: (results: readonly ProbeResult[], signal: AbortSignal) => Promise<ProbeCause | undefined>;
   /** Records a written file, to be listed at the end of the run's output. */
   readonly noteSaved?: (file: SavedFile) => void;
   /** The database that etcd starts from. Absent unless the run restores etcd. */
@@ -86,6 +88,11 @@ export interface StepTools {
 }
 
 /** What a run remembers between its pod probes. */
+export interface ProbeCause {
+  readonly message: string;
+  readonly hint: string;
+}
+
 export interface ProbeMemory {
   /** The newest result of each node. A probe that passes is the baseline of the next. */
   baseline?: readonly ProbeResult[];
@@ -101,6 +108,8 @@ export interface ProbeMemory {
   isDue?: boolean;
   /** When the current probe was first tried, in monotonic time. */
   since?: number | undefined;
+  /** How the last tries have failed, and how many of them in a row. */
+  repeats?: { readonly faults: string; readonly count: number } | undefined;
   /** What its peers reached of each node before it tried a new firewall. */
   beforeFirewall?: Readonly<Record<string, readonly ProbeResult[]>>;
 }

@@ -1,0 +1,30 @@
+import { expect, test } from 'vitest';
+import { evidenceWith, kube } from '../../../test/support/doctor-evidence.ts';
+import { diagnose } from '../diagnose.ts';
+import { readRefusals } from './admission.ts';
+import type { KubernetesSource } from './kubernetes.ts';
+
+const message = 'Internal error occurred: failed calling webhook "a.test": no endpoints available';
+const deployment = {
+  kind: 'Deployment',
+  metadata: { namespace: 'kube-system', name: 'coredns' },
+  spec: { replicas: 2 },
+  status: { replicas: 1, conditions: [{ type: 'ReplicaFailure', status: 'True', message }] },
+};
+
+test.each([
+  ['a.test', 'error', 'does not answer'],
+  ['other.test', 'warning', 'is gone'],
+])("with the webhook %s, a controller's old refusal is the %s that it %s", async (name, severity, words) => {
+  const lists: Record<string, object[]> = {
+    deployments: [deployment],
+    validatingwebhookconfigurations: [{ webhooks: [{ name }] }],
+  };
+  const source = { list: async (plural: string) => lists[plural] ?? [], session: { objects: { async apply() {} } } };
+
+  const readings = await readRefusals(source as unknown as KubernetesSource);
+
+  expect(diagnose(evidenceWith(kube(readings)))).toMatchObject([
+    { rule: 'webhook-down', severity, message: expect.stringContaining(words) },
+  ]);
+});

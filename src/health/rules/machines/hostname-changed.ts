@@ -1,0 +1,37 @@
+import { isTrue } from '../../../kubernetes/port.ts';
+import { conditional } from '../../remedy.ts';
+import type { Rule } from '../../rule.ts';
+import { onNodes } from '../../search.ts';
+
+export const hostnameChanged: Rule = {
+  id: 'hostname-changed',
+  component: 'kubelet',
+  reads: ['observation', 'system-workloads'],
+  restates: ['nodes-ready'],
+  title: 'The node runs under another hostname than the cluster file gives it',
+  why: 'Its kubelet registers a second Node under that name. The first Node becomes NotReady, and its pods with it.',
+  settings: [],
+  remedy: [conditional('ichor apply'), ' renames the node back once you consent to that.'],
+  find: onNodes(({ name, facts }, { kubernetes }) => {
+    const change = facts.config?.differences.find(({ path }) => /^(machine\.network\.)?hostname$/.test(path));
+    const [running, wanted] = [change?.from, change?.to].map((hostname) => hostname?.split('.')[0]);
+    // After an edit of the file, no Node has the new name yet.
+    const left = kubernetes?.nodes.find((node) => node.name === wanted);
+    if (running === undefined || running === wanted || left === undefined || isTrue(left.conditions, 'Ready'))
+      return false;
+    return {
+      summary: (nodes) => `${nodes} runs under the hostname ${running}, so its Node ${wanted} is not Ready`,
+      message: `The node's hostname was changed to ${running}`,
+      evidence: [
+        `its config has the hostname ${running}, and the file says ${wanted}`,
+        `the Node ${wanted} is not Ready`,
+      ],
+      involves: [running],
+      remedy: [
+        'Run ',
+        { ...conditional('ichor apply'), confirm: [`rename:${name}`] },
+        `, which reboots the node as ${wanted}. To keep the new name, rename the node in the cluster file instead.`,
+      ],
+    };
+  }),
+};
