@@ -178,6 +178,11 @@ import { bootMediumAttached } from './install/boot-medium-attached.ts';
 import { settingStays } from './config/setting-stays.ts';
 import { changePending } from './config/change-pending.ts';
 import { planFinding } from './upkeep/plan-finding.ts';
+import { talosControllerFails } from './machines/talos-controller-fails.ts';
+import { apiRestarted } from './kubernetes/api-restarted.ts';
+import { hostnameChanged } from './machines/hostname-changed.ts';
+import { addressChanged } from './network/address-changed.ts';
+import { corefileEdited } from './objects/corefile-edited.ts';
 
 export const RULES: readonly Rule[] = [
   ...COMMON_MESSAGE_RULES,
@@ -192,6 +197,7 @@ export const RULES: readonly Rule[] = [
   otherMachine,
   clonedMachine,
   duplicateHostname,
+  hostnameChanged,
   memoryLow,
   clockWrong,
   timeNotSynced,
@@ -199,6 +205,7 @@ export const RULES: readonly Rule[] = [
   cpuTooOld,
   linkMissing,
   bondPortDown,
+  addressChanged,
   realtekFirmware,
   broadcomFirmware,
   addressOnTwoLinks,
@@ -350,6 +357,8 @@ export const RULES: readonly Rule[] = [
   configStaged,
   settingNotInEffect,
   endpointDown,
+  corefileEdited,
+  apiRestarted,
   secondArgocd,
   gitopsNotInSync,
   checkWaits,
@@ -357,5 +366,6 @@ export const RULES: readonly Rule[] = [
   settingStays,
   planFinding,
   talosControllerPanics,
+  talosControllerFails,
   bootStuck,
 ];

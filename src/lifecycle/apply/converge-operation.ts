@@ -44,6 +44,7 @@ import { noteNewCluster, withKubeconfigHint } from './new-cluster-note.ts';
 import { withStayingSettings } from './staying-settings.ts';
 import { spreadDns } from './spread-dns.ts';
 import { asWritten } from '../../observe/machine-config/as-written.ts';
+import { hasUndecidedFailure } from '../../health/failing-controllers.ts';
 import { isObstacle } from '../../health/run-causes.ts';
 
 /** How long to wait after the last step for components that start on their own, such as CoreDNS. */
@@ -243,9 +244,9 @@ function healthWaitPolicy({ progress }: Run, checksMs: number): AssessTimeouts {
   return {
     checksMs,
     causesMs: SETTLE_MS,
-    isOpen: ({ causes, conditions }) =>
+    isOpen: ({ causes, conditions, evidence }) =>
       (checksMs > 0 && causes.some(({ mayPass, fails }) => mayPass === true && fails === 'run')) ||
-      (progress.outcomes.length > 0 && conditions.some(isStarting)),
+      (progress.outcomes.length > 0 && (conditions.some(isStarting) || hasUndecidedFailure(evidence))),
   };
 }
 
