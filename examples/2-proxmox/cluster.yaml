@@ -87,7 +87,6 @@ features:
   tailscale:
     authKey: { sops: keys.sops.yaml#headscale }
     loginServer: https://headscale.example:8080
-    acceptRoutes: true
     routes: [10.2.3.0/27] # the VIP's; offered by control planes, whose tag the server trusts
     tags: [tag:cluster-router]
 

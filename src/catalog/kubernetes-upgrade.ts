@@ -2,7 +2,7 @@
  * Kubernetes upgrade paths, and the settings that each minor removes. From siderolabs/go-kubernetes `kubernetes/upgrade/checks.go` and
  * Kubernetes' CHANGELOG files.
  */
-import { apiRemovedIn } from './kubernetes-apis.ts';
+import { apiRemovedIn, runtimeConfigVersions } from './kubernetes-apis.ts';
 import { argumentProblem, gateRemovedIn, type KubernetesComponent } from './kubernetes-arguments.ts';
 import { compareVersions, isAtLeastMinor, parseVersion, tagOf, tryParseVersion } from './version.ts';
 import { recommendedKubernetes } from './versions.ts';
@@ -44,22 +44,55 @@ export interface ComponentFlags {
   readonly apiVersions?: readonly string[];
 }
 
-/**
- * Describes the component's settings that Kubernetes `to` has removed and that would keep it from starting, such as `the argument
- * cloud-config`.
- */
+/** The key of the kubelet's config file that has its feature gates. */
+export const KUBELET_GATES = 'featureGates';
+
+export interface RemovedSetting {
+  /** Such as `the argument cloud-config`. */
+  readonly text: string;
+  /** The arguments, or the key of the kubelet's config, that can have it. */
+  readonly names: readonly string[];
+}
+
+/** The component's settings that Kubernetes `to` has removed, and that would keep it from starting. */
 export function removedSettings(
   { component, flags, gates, admissionPlugins, apiVersions = [] }: ComponentFlags,
   to: string,
-): readonly string[] {
+): readonly RemovedSetting[] {
+  const entries = (argument: string, all: readonly string[], text: (name: string) => string): RemovedSetting[] =>
+    all
+      .filter((name) => isRemovedEntry(argument, name, to))
+      .map((name) => ({
+        text: text(name),
+        names: argument === 'feature-gates' && component === 'kubelet' ? [argument, KUBELET_GATES] : [argument],
+      }));
   return [
-    ...flags.filter((name) => isRemovedArgument(component, name, to)).map((name) => `the argument ${name}`),
-    ...gates.filter((name) => gateRemovedIn(name, to) !== undefined).map((name) => `the feature gate ${name}`),
-    ...apiVersions.filter((name) => apiRemovedIn(name, to) !== undefined).map((name) => `${name} in runtime-config`),
-    ...admissionPlugins
-      .filter((name) => name === 'SecurityContextDeny' && isAtLeastMinor(to, '1.30'))
-      .map((name) => `the admission plugin ${name}`),
+    ...flags
+      .filter((name) => isRemovedArgument(component, name, to))
+      .map((name) => ({ text: `the argument ${name}`, names: [name] })),
+    ...entries('feature-gates', gates, (name) => `the feature gate ${name}`),
+    ...entries('runtime-config', apiVersions, (name) => `${name} in runtime-config`),
+    ...entries('enable-admission-plugins', admissionPlugins, (name) => `the admission plugin ${name}`),
   ];
+}
+
+/** What Kubernetes `to` still accepts of an argument's value. Undefined if that is nothing. */
+export function acceptedValue(
+  component: KubernetesComponent,
+  argument: string,
+  value: string,
+  to: string,
+): string | undefined {
+  if (isRemovedArgument(component, argument, to)) return undefined;
+  const kept = value.split(',').filter((entry) => !isRemovedEntry(argument, entry.split('=')[0]?.trim() ?? '', to));
+  return kept.length === 0 ? undefined : kept.join(',');
+}
+
+function isRemovedEntry(argument: string, name: string, to: string): boolean {
+  if (argument === 'feature-gates') return gateRemovedIn(name, to) !== undefined;
+  if (argument === 'runtime-config')
+    return runtimeConfigVersions(name).some((version) => apiRemovedIn(version, to) !== undefined);
+  return argument === 'enable-admission-plugins' && name === 'SecurityContextDeny' && isAtLeastMinor(to, '1.30');
 }
 
 /** True if Kubernetes `to` has removed the argument. Ignores arguments that Talos reserves, because Talos updates those itself. */

@@ -71,7 +71,10 @@ export const CONSENTS: Readonly<Record<string, readonly [allows: string, shortFo
     'Updating the objects that Talos created in the cluster, such as kube-proxy and CoreDNS.',
     'manifests',
   ],
-  'remove:addon/NAME': ['Removing an add-on that is no longer in the cluster file.', 'NAME'],
+  'remove:addon/NAME': [
+    "Removing an add-on or a feature that is no longer in the cluster file. A feature's inline manifest leaves the configs, and its objects stay.",
+    'NAME',
+  ],
   'adopt:addon/NAME': [
     "Taking over an add-on from its current owner. The cluster file's version and values replace the running ones.",
   ],

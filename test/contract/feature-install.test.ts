@@ -53,7 +53,7 @@ test('features are installed once their nodes are ready, tried by use, and remov
     expect.objectContaining({
       rule: 'leftover-addon',
       message: expect.stringContaining('local-path 0.0.37'),
-      hint: expect.stringContaining('remaining data until it is wiped'),
+      hint: expect.stringContaining('remaining data stays in each node’s volume'),
     }),
   );
   expect(removal.exit, removal.message).toBe(0);

@@ -1,5 +1,6 @@
 /** Versions and defaults are held against the cluster as it runs, not against the file alone. */
 import { expect, test } from 'vitest';
+import { convergeUnattended } from '../../src/lifecycle/apply/index.ts';
 import { once } from '../../src/base/once.ts';
 import { broughtUp, edited, FILE, line } from '../support/edited-cluster.ts';
 import { activeText, operatorWorld, type OperatorWorld } from '../support/example-world.ts';
@@ -119,11 +120,14 @@ test('an argument that the next etcd lacks goes with the upgrade, or stops it', 
   const saved = once(() => broughtUp(withArgument(OLD, 'experimental-compaction-batch-limit')));
   const text = withArgument(NEW, 'compaction-batch-limit');
 
-  const { plan } = await (await edited(text, {}, saved)).plan();
-  expect(plan.findings).toContainEqual(
+  const world = await edited(text, {}, saved);
+  const unattended = convergeUnattended('all', true);
+  const { plan } = await world.using((opened) => opened.run(unattended, {}, new AbortController().signal));
+  expect(plan?.findings).toContainEqual(
     expect.objectContaining({ rule: 'etcd-argument', severity: 'error', hint: expect.stringContaining('reboot:cp-1') }),
   );
-  expect(plan.steps.filter(({ node }) => node === 'cp-1')).toEqual([]);
+  expect((await world.plan()).plan.findings.map(({ rule }) => rule)).not.toContain('etcd-argument');
+  expect(plan?.steps.filter(({ node }) => node === 'cp-1')).toEqual([]);
 
   const run = await edited(text, REBOOT, saved);
   const step = (await run.plan()).plan.steps.find(({ kind }) => kind === 'upgrade');

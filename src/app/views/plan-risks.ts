@@ -5,6 +5,7 @@ import { shellWord } from '../../base/shell-word.ts';
 import {
   checkGates,
   isDisruption,
+  lacksSeveralConsents,
   outcomeOf,
   skippedGates,
   traitsOf,
@@ -145,7 +146,7 @@ function confirmFlagFor(planned: readonly PlannedConsent[]): string {
 
 /**
  * Builds the rows for either the given or the missing consents. Optional consents are shown elsewhere: a missing one beside the change that it
- * blocks, and a given one as a step.
+ * blocks, and a given one as a step. If consents of several kinds are missing, all are listed here.
  */
 function consentRows(input: PlanViewInput, areGiven: boolean): readonly RiskRow[] {
   const { plan, isVerbose } = input;
@@ -156,7 +157,8 @@ function consentRows(input: PlanViewInput, areGiven: boolean): readonly RiskRow[
       label: `${consentToken(one)}${one.givenAs === consentToken(one) ? '' : ` (given as ${one.givenAs})`}`,
       text: one.loss,
     }));
-  const others = shown.filter((one) => one.need !== 'optional' && !erasures.has(one));
+  const listsAll = !areGiven && (lacksSeveralConsents(plan) || shown.some(({ action }) => action === 'remove'));
+  const others = shown.filter((one) => (listsAll || one.need !== 'optional') && !erasures.has(one));
   const lossOf = ({ loss, node }: PlannedConsent): string => (node === undefined ? loss : loss.replace(node, 'NODES'));
   return [...groupBy(others, lossOf)].map(([text, alike]) => ({
     label: isAsked(input, alike)

@@ -48,7 +48,8 @@ export const ETCD_BACKUP: FeatureDefinition = {
   addon: ([use]) => addonOf(use),
   files: (uses) => uses.slice(0, 1).map(ciliumPolicy),
   inCluster: `the ServiceAccount talos.dev/v1alpha1 with the role ${ROLE}, and talos-backup’s CronJob with an age public key; the private key stays outside the cluster`,
-  removal: ['Remove the CronJob and the ServiceAccount first, then the feature; its CRD stays behind.'],
+  removal: ['Remove the CronJob and the ServiceAccount first, then the feature.'],
+  stays: ['the CRD of Talos’ ServiceAccounts stays in the cluster, and the backups stay in their bucket'],
   notes: [
     'These backups contain only the etcd snapshot. Keep the cluster file and the secrets bundle elsewhere, or run `ichor backup` whenever they change.',
     `${LAST_RELEASE} cannot upload to some stores other than AWS (XAmzContentSHA256Mismatch): write \`install: { version: ${LATER_BUILD} }\` for them.`,

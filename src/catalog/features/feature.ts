@@ -36,6 +36,8 @@ export interface FeatureUse {
 export interface RenderedSettings {
   /** The ranges of the pods and of the Services. */
   readonly ranges: readonly string[];
+  /** True if the network overlaps `network.subnet`. */
+  readonly isOnSubnet?: (network: string) => boolean;
   /** Taints that repel pods, except for the control-plane taint. */
   readonly taints: readonly { readonly key: string; readonly effect: string }[];
 }
@@ -160,8 +162,8 @@ export interface FeatureDefinition {
   /** If there is a gate, the node's initial config omits the `containerd` fragment. */
   readonly gate?: (use: FeatureUse) => FeatureGate | undefined;
   /**
-   * Objects deployed as Talos inline manifests. They must be small, free of secrets and identical on all control planes. From Talos 1.13 on
-   * they are removed with the feature.
+   * Objects deployed as Talos inline manifests. They must be small, free of secrets and identical on all control planes. They stay in the
+   * cluster when the feature is removed.
    */
   readonly manifests?: (use: FeatureUse) => readonly FeatureDocument[];
   /** The feature adds an overlay network, and pins kubelet and etcd to `network.subnet` to keep them off it. */
@@ -192,6 +194,8 @@ export interface FeatureDefinition {
   readonly notDone?: readonly string[];
   /** Steps to remove the feature, in order. */
   readonly removal: readonly string[];
+  /** What its removal leaves behind, and what to do about it. Each text continues "After the removal, ". */
+  readonly stays?: readonly string[];
   readonly notes?: readonly string[];
   readonly source: string;
 }

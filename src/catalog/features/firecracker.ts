@@ -65,8 +65,9 @@ export const KATA_FIRECRACKER: FeatureDefinition = {
   ],
   removal: [
     'Remove the pods that use the RuntimeClass first.',
-    'Then remove the containerd config (a reboot up to Talos 1.13), the feature (an upgrade), and finally the scratch file and its volume.',
+    'Then remove the feature; one boot removes the extension and its containerd config.',
   ],
+  stays: ['the scratch file or the thin pool stays in its volume until you wipe that'],
   notes: [
     'The order matters: if the devmapper pool or a configured scratch_file is missing, neither containerd nor the node starts. Ichor holds back the containerd config until the prerequisites exist; the next `ichor apply` then applies it, with a reboot of the node up to Talos 1.13 (`--confirm NODE`), and a restart of containerd from 1.14 on. Ichor never sets scratch_file, so a missing scratch file only keeps kata-fc pods from starting.',
     'With `after: VOLUME`, the scratch file is /var/mnt/VOLUME/containerd-blockfile/scratch. Using a subfolder of the mount does not help at boot, because containerd does not wait for user volumes. If containerd starts first, kata-fc pods wait until it restarts. Without a volume the file is on EPHEMERAL, which is always mounted first.',

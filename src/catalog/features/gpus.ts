@@ -80,10 +80,10 @@ export const NVIDIA: FeatureDefinition = {
   inCluster:
     'the device plugin with runtimeClassName=nvidia (Talos up to 1.12), or the GPU operator with driver.enabled=false and toolkit.enabled=false (1.13 and later); pods choose nodes by feature.node.kubernetes.io/pci-0300_10de.present',
   removal: [
-    'Remove the pods first, then the device plugin or the GPU operator; its CRDs remain, but nothing stays on disk.',
-    'Next remove the `default` option and reboot, because the nvidia runtime does not exist without the extension.',
-    'Then remove the feature; an upgrade removes the extensions.',
+    'Remove the pods first, then the device plugin or the GPU operator.',
+    'Then remove the feature; one boot removes the extensions and the default runtime.',
   ],
+  stays: ['the CRDs of the GPU operator stay in the cluster, if it was installed'],
   source: `${GUIDES}/nvidia-gpu`,
 };
 

@@ -59,8 +59,9 @@ export const LOCAL_PATH: FeatureDefinition = {
     'local-path-provisioner, in a namespace with the pod security level privileged: its helper pods use hostPath',
   removal: [
     'Delete the persistent volumes first: their data is lost, unless their StorageClass has reclaimPolicy Retain.',
-    'Then remove the provisioner and the node’s volume, which keeps any remaining data until it is wiped.',
+    'Then remove the provisioner and the node’s volume.',
   ],
+  stays: ['any remaining data stays in each node’s volume until you wipe it'],
   notes: [
     'From Talos 1.12 on, a node without the volume local-path-provisioner gets a directory of that name on EPHEMERAL, which a restore, reset or rebuild erases.',
     'Start the provisioner only when the volume is ready and mounted: before that the provisioner creates its directories on /var and fills the system disk.',

@@ -83,9 +83,10 @@ export const LONGHORN: FeatureDefinition = {
     'Longhorn, in a namespace with the pod security level privileged, with defaultSettings.createDefaultDiskLabeledNodes=true',
   removal: [
     'Delete the persistent volumes first: their data is lost.',
-    'Then remove Longhorn with its own uninstall job, which needs the setting deleting-confirmation-flag; its CRDs remain.',
-    'Then remove the feature; an upgrade removes the extensions. Longhorn’s data stays in each node’s volume or folder until you wipe it.',
+    'Then remove Longhorn with its own uninstall job, which needs the setting deleting-confirmation-flag.',
+    'Then remove the feature; an upgrade removes the extensions.',
   ],
+  stays: ['its CRDs stay in the cluster, and its data stays in each node’s volume or folder until you wipe it'],
   notes: [
     'Wait between nodes until every volume is healthy again.',
     'The kubelet is configured to delete unused images at 70 % disk usage: at 85 % the node has DiskPressure, and Longhorn then uses none of its disks.',

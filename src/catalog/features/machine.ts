@@ -35,7 +35,7 @@ export const NUT_CLIENT: FeatureDefinition = {
   checks: () => [
     { kind: 'unseen', what: 'that the UPS is on line, which its log shows: ichor logs NODE ext-nut-client' },
   ],
-  removal: ['The config document is removed first, then an upgrade removes the extension.'],
+  removal: ['Remove the feature; an upgrade removes the extension, and then its config document goes.'],
   notes: ['SHUTDOWNCMD is /sbin/poweroff, the only shutdown command on Talos.'],
   source: `${EXTENSIONS}/power/nut-client`,
 };
@@ -118,7 +118,7 @@ export const LLDPD: FeatureDefinition = {
       }),
     ],
   }),
-  removal: ['The config document is removed first, then an upgrade removes the extension.'],
+  removal: ['Remove the feature; an upgrade removes the extension, and then its config document goes.'],
   source: `${EXTENSIONS}/network/lldpd`,
 };
 

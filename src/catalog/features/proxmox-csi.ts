@@ -82,9 +82,10 @@ export const PROXMOX_CSI: FeatureDefinition = {
   inCluster: `proxmox-csi-plugin in the namespace ${NAMESPACE}, with the pod security level privileged, and its Secret with the API token`,
   removal: [
     'Delete the persistent volumes first: with reclaimPolicy Delete, their disks are deleted too.',
-    'Then remove the driver and its Secret. Leftover disks are named vm-9999-pvc-… in Proxmox, belong to no VM, and outlive the cluster.',
+    'Then remove the driver and its Secret.',
     'Then remove the feature, which drops its labels and kubelet argument from the config.',
   ],
+  stays: ['retained disks stay in Proxmox as vm-9999-pvc-…, and belong to no VM'],
   notes: [
     'The token needs VM.Audit, VM.Config.Disk, Datastore.Allocate, Datastore.AllocateSpace and Datastore.Audit.',
     'A VM that has moved to another host keeps the zone of the old one: correct `proxmox: {node: …}`.',

@@ -5,7 +5,7 @@ import { KVM, lintNestedVirtualisation, OTHER_KERNEL, ownKernelProof } from './v
 
 const RUNTIME_REMOVAL = [
   'Remove the pods that use the RuntimeClass first.',
-  'Then remove the feature; an upgrade removes the extension. The RuntimeClass stays behind: delete it.',
+  'Then remove the feature; an upgrade removes the extension. The run prints the command that deletes the RuntimeClass.',
 ];
 const EXTENSIONS = 'https://github.com/siderolabs/extensions/tree/main/container-runtime';
 

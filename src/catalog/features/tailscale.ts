@@ -57,18 +57,19 @@ export const TAILSCALE: FeatureDefinition = {
       ? { kind: 'link-address', prefix: 'tailscale0', range: '100.64.0.0/10' }
       : { kind: 'link-address', prefix: 'tailscale0' },
     ...(cluster.subnet === undefined ? [] : [{ kind: 'node-address', range: cluster.subnet } as const]),
-    ...(options['routes'] === undefined
+    ...(textsOption(options, 'routes').length === 0
       ? []
       : [{ kind: 'unseen', what: 'that the routes are approved in the tailnet, not only advertised' } as const]),
   ],
   addon: tailnetAddon,
   removal: [
     'If the operator is installed, remove its Services and Ingresses first, then the operator.',
-    'Delete the device in the tailnet: it stays there otherwise.',
-    'The config document is removed first, then an upgrade removes the extension.',
+    'Remove the feature; an upgrade removes the extension, and then its config document goes.',
   ],
+  stays: ['the devices stay in the tailnet, and their logins in /var/lib/tailscale: delete the devices in the tailnet'],
   notes: [
     'TS_AUTH_ONCE is set, because the extension would otherwise log in at every start, and an expired key would break the next boot. State is on EPHEMERAL: wiping it registers a new device.',
+    'A node reads loginServer, tags, acceptRoutes and extraArgs only when it logs in. The plan of such an edit says how to apply it.',
     'kubelet and etcd are bound to network.subnet, so that the tailnet address does not become the node IP.',
     'Use tagged, pre-approved keys for nodes: the node key of an untagged device expires (180 days by default) and the node drops off.',
     'List MagicDNS (100.100.100.100) as the last nameserver: it answers only while Tailscale runs, and Tailscale needs DNS to start.',
@@ -86,11 +87,14 @@ function advertisedRoutes({ options, cluster }: FeatureUse): readonly string[] {
 function config(use: FeatureUse): FeatureConfig {
   const { options, node, cluster } = use;
   const routes = advertisedRoutes(use);
+  const hasRoutesFlag = upArguments(options)?.includes('-advertise-routes') === true;
   const environment = environmentLines(
     {
       TS_AUTHKEY: secretOption(use, 'authKey'),
       TS_HOSTNAME: textOption(options, 'hostname') ?? node.name,
-      TS_ROUTES: routes.length === 0 ? undefined : routes.join(','),
+      // `routes: []` withdraws routes that the config no longer has.
+      TS_ROUTES:
+        routes.length === 0 && (options['routes'] === undefined || hasRoutesFlag) ? undefined : routes.join(','),
       TS_EXTRA_ARGS: upArguments(options),
       TS_TAILSCALED_EXTRA_ARGS: options['port'] === undefined ? undefined : `--port=${String(options['port'])}`,
       TS_ACCEPT_DNS: options['acceptDNS'] === undefined ? undefined : String(options['acceptDNS']),
@@ -138,7 +142,9 @@ function lint(use: FeatureUse): readonly FeatureRemark[] {
     remarks.push({
       ...byRule('ts-auth-once'),
       message:
-        'with `authOnce: false` the node logs in with the key at every start: once the key expires, the node cannot rejoin the tailnet after a reboot',
+        own['TS_AUTHKEY'] === null
+          ? 'with `authOnce: false` and no TS_AUTHKEY, a node that has lost its state cannot join the tailnet: take both back once they are applied'
+          : 'with `authOnce: false` the node logs in with the key at every start: once the key expires, the node cannot rejoin the tailnet after a reboot',
       option: 'authOnce',
     });
   if (options['hostname'] !== undefined && cluster.featureNodeCount > 1)
@@ -167,7 +173,7 @@ function lint(use: FeatureUse): readonly FeatureRemark[] {
   return remarks;
 }
 
-function lintRoutes(use: FeatureUse, { ranges }: RenderedSettings): readonly FeatureRemark[] {
+function lintRoutes(use: FeatureUse, { ranges, isOnSubnet }: RenderedSettings): readonly FeatureRemark[] {
   const { options, cluster } = use;
   const routes = advertisedRoutes(use);
   const written = [...cluster.pods, ...cluster.services];
@@ -185,6 +191,17 @@ function lintRoutes(use: FeatureUse, { ranges }: RenderedSettings): readonly Fea
       },
     ];
   }
+  const local = routes.find((route) => isOnSubnet?.(route) === true);
+  if (options['acceptRoutes'] === true && local !== undefined && cluster.featureNodeCount > 1)
+    return [
+      {
+        severity: 'warning',
+        rule: 'ts-accept-own',
+        message: `nodes that accept routes and advertise ${local} would send traffic for their own subnet through the tailnet`,
+        hint: 'Remove `acceptRoutes`, or advertise other networks.',
+        option: 'acceptRoutes',
+      },
+    ];
   const isWhole = textsOption(options, 'routes').includes('cluster');
   const missing = advertisesOwn || isWhole ? ranges.filter((cidr) => !routes.includes(cidr)) : [];
   if (missing.length === 0) return [];

@@ -7,7 +7,7 @@ import type { FeatureDefinition, FeatureUse } from './feature.ts';
 import { ENVIRONMENT_OPTION, environmentLines, secretOption, textOption, textsOption } from './options.ts';
 
 const EXTENSIONS = 'https://github.com/siderolabs/extensions/tree/main/network';
-const REMOVAL = ['The config document is removed first, then an upgrade removes the extension.'];
+const REMOVAL = ['Remove the feature; an upgrade removes the extension, and then its config document goes.'];
 
 export const CLOUDFLARED: FeatureDefinition = {
   name: 'cloudflared',
@@ -30,7 +30,8 @@ export const CLOUDFLARED: FeatureDefinition = {
     ],
   }),
   checks: () => [{ kind: 'unseen', what: 'that the tunnel is healthy at Cloudflare' }],
-  removal: ['Delete the tunnel at Cloudflare.', ...REMOVAL],
+  removal: REMOVAL,
+  stays: ['the tunnel stays at Cloudflare: delete it there'],
   source: `${EXTENSIONS}/cloudflared`,
 };
 
@@ -65,7 +66,8 @@ export const NEWT: FeatureDefinition = {
           },
         ]
       : [],
-  removal: ['Delete the site at Pangolin.', ...REMOVAL],
+  removal: REMOVAL,
+  stays: ['the site stays at Pangolin: delete it there'],
   source: `${EXTENSIONS}/newt`,
 };
 
@@ -107,7 +109,8 @@ export const ZEROTIER: FeatureDefinition = {
         ]
       : [],
   checks: (use) => [...overlayProbes('zt', use), { kind: 'unseen', what: 'that the member is authorised' }],
-  removal: ['Remove the member in the network’s controller.', ...REMOVAL],
+  removal: REMOVAL,
+  stays: ['the nodes stay members of the network: remove them in its controller'],
   source: `${EXTENSIONS}/zerotier`,
 };
 
@@ -149,7 +152,8 @@ export const NETBIRD: FeatureDefinition = {
           },
         ],
   checks: (use) => overlayProbes('wt0', use),
-  removal: ['Delete the peer in NetBird.', ...REMOVAL],
+  removal: REMOVAL,
+  stays: ['the peers stay in NetBird: delete them there'],
   source: `${EXTENSIONS}/netbird`,
 };
 

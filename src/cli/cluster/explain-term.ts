@@ -131,6 +131,7 @@ function featureAnswer(definition: FeatureDefinition, talos: string): Answer {
     addon,
     notDone = [],
     removal,
+    stays = [],
     notes = [],
     source,
     name,
@@ -156,6 +157,7 @@ function featureAnswer(definition: FeatureDefinition, talos: string): Answer {
     ...notDone.map((step) => `Not done by Ichor: ${step}.`),
     ...(definition.files === undefined ? [] : [`To export the files: \`ichor export feature ${name}\`.`]),
     ...removal.map((step, index) => `To remove, ${index + 1}: ${step}`),
+    ...stays.map((text) => `After the removal, ${text}.`),
     ...notes,
   ];
   return { kind: 'feature', title: name, lines, source };

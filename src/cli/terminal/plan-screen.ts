@@ -1,4 +1,6 @@
 /** The outcomes and risks of a plan, laid out for a terminal. */
+import { shellWord } from '../../base/shell-word.ts';
+import { consentToken, lacksSeveralConsents, openConsentTokens } from '../../lifecycle/core/index.ts';
 import { planHeadline, outcomeRows, type OutcomeRow } from '../../app/views/plan-outcomes.ts';
 import { risksOf, type RiskRow } from '../../app/views/plan-risks.ts';
 import type { PlanViewInput } from '../../app/views/plan-view-input.ts';
@@ -38,9 +40,7 @@ function labelOf({ change, names }: OutcomeRow, colours: Colours): string {
 export function renderRisks(screen: PlanScreen): readonly string[] {
   const { colours, columns } = screen;
   const risks = risksOf(screen);
-  const indented = (row: RiskRow): RiskRow => (row.label === '' ? row : { ...row, label: `  ${row.label}` });
-  const section = (title: string, rows: readonly RiskRow[]): readonly string[] =>
-    rows.length === 0 ? [] : [[title, ...renderRows(rows.map(indented), columns)].join('\n')];
+  const section = (title: string, rows: readonly RiskRow[]): readonly string[] => renderSection(screen, title, rows);
   const facts = [
     ...factLines(colours.red('Cannot be undone:'), risks.irreversible),
     ...factLines('Unavailable:', risks.unavailable),
@@ -50,9 +50,27 @@ export function renderRisks(screen: PlanScreen): readonly string[] {
     ...section(colours.red('Data that will be erased'), withFittingNotes(risks.erased, columns)),
     ...(facts.length === 0 ? [] : [facts.join('\n')]),
     ...section('Gates, for each node that goes down', risks.gates),
-    ...section('Needs your consent', risks.missingConsents),
+    ...renderOpenConsents(screen),
     ...section('Confirmed', risks.givenConsents),
   ];
+}
+
+/** The missing consents. Where each hint has only a part of them, one flag gives them all. */
+export function renderOpenConsents(screen: PlanScreen): readonly string[] {
+  const { plan, willAsk } = screen;
+  const tokens = openConsentTokens(plan);
+  const isAsked =
+    willAsk === true && tokens.every((token) => plan.consents?.some((one) => consentToken(one) === token));
+  const flag = `For all of it in one run: --confirm ${tokens.map(shellWord).join(',')}`;
+  return [
+    ...renderSection(screen, 'Needs your consent', risksOf(screen).missingConsents),
+    ...(lacksSeveralConsents(plan) && !isAsked ? [flag] : []),
+  ];
+}
+
+function renderSection({ columns }: PlanScreen, title: string, rows: readonly RiskRow[]): readonly string[] {
+  const indented = (row: RiskRow): RiskRow => (row.label === '' ? row : { ...row, label: `  ${row.label}` });
+  return rows.length === 0 ? [] : [[title, ...renderRows(rows.map(indented), columns)].join('\n')];
 }
 
 /** The indentation of a row, and the gaps between its three columns. */

@@ -7,7 +7,7 @@ import { counted, plural } from '../../base/plural.ts';
 import { isStopped, refusalOf, type Plan } from '../../lifecycle/core/index.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { renderHarmless, renderPending } from './plan-differences.ts';
-import { renderHeadline, renderOutcomes, renderRisks, type PlanScreen } from './plan-screen.ts';
+import { renderHeadline, renderOpenConsents, renderOutcomes, renderRisks, type PlanScreen } from './plan-screen.ts';
 import { renderSteps } from './plan-steps.ts';
 import { wrapText } from './wrap.ts';
 import { beginsPath, laterStages } from '../../app/views/plan-stages.ts';
@@ -19,7 +19,13 @@ export function renderPlan(screen: PlanScreen): string {
   const isExplained = pending.length > 0 && (!isStopped(plan) || plan.held !== undefined);
   const parts =
     plan.steps.length === 0
-      ? [...pending, ...(isExplained ? [] : [emptyPlanText(screen)]), ...renderHarmless(screen), ...checked]
+      ? [
+          ...pending,
+          ...(isExplained ? [] : [emptyPlanText(screen)]),
+          ...renderHarmless(screen),
+          ...(!isStopped(plan) && plan.held === undefined ? renderOpenConsents(screen) : []),
+          ...checked,
+        ]
       : [
           renderHeadline(screen),
           ...(isVerbose === true ? renderSteps(screen) : [renderOutcomes(screen).join('\n')]),

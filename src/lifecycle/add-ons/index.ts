@@ -16,6 +16,7 @@ export { planAddons } from './plan-addons.ts';
 export { checkCheckout, findCheckoutBehind, withCheckoutBehind, type CheckoutVerdict } from './outdated-checkout.ts';
 export { readChainBeforeWipe, readChainFindings, withChainFindings, type ChainReading } from './read-chain.ts';
 export { refetchBeforeChecks } from './refetch.ts';
+export { tailscaleFindings } from './tailscale-findings.ts';
 export { removalsFirst } from './removals-first.ts';
 export { checkRepository } from './repository/check.ts';
 export { findRepositoryProblems } from './repository/in-plan.ts';

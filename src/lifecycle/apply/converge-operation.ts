@@ -1,5 +1,6 @@
 /** `ichor apply`: plans and runs rounds of steps until the cluster matches the file, and then checks the cluster's health. */
 import { ERROR_CODES } from '../../base/errors.ts';
+import { groupBy } from '../../base/node-names.ts';
 import { plural } from '../../base/plural.ts';
 import { unmetText, type Condition } from '../../health/condition.ts';
 import type { Cause } from '../../health/diagnose.ts';
@@ -41,6 +42,9 @@ import { validateOnNodes } from './node-validation.ts';
 import { planCluster } from './planner.ts';
 import { confirmText, consentTokens } from '../core/consent/consent.ts';
 import { noteNewCluster, withKubeconfigHint } from './new-cluster-note.ts';
+import { lacksSeveralConsents, openConsentTokens } from '../core/plan/open-consents.ts';
+import { withLaterConsents } from './later-consents.ts';
+import { withWhatStays } from './what-stays.ts';
 import { spreadDns } from './spread-dns.ts';
 import { asWritten } from '../../observe/machine-config/as-written.ts';
 import { isObstacle } from '../../health/run-causes.ts';
@@ -73,12 +77,13 @@ export function converge({ nodes, rebuilds }: ConvergeWork = {}): Operation {
       ...(await findUndoneCommits(deps, plan, signal, input)),
       ...(await findFirstSyncProblems(deps, plan, signal, input)),
     ],
-    plan(input) {
-      const whole = planCluster({ ...input, selected: nodes });
-      if (powersClusterOff(whole)) return nodes === undefined ? whole : refusePartialMove();
-      const due = holdSteps(nodes === undefined ? whole : planForNodes(whole, nodes, input), input);
-      return keepDrained(due, (input.cluster.gates ?? []).length > 0);
-    },
+    plan: (given) =>
+      withLaterConsents(given, (input) => {
+        const whole = planCluster({ ...input, selected: nodes });
+        if (powersClusterOff(whole)) return nodes === undefined ? whole : refusePartialMove();
+        const due = holdSteps(nodes === undefined ? whole : planForNodes(whole, nodes, input), input);
+        return keepDrained(due, (input.cluster.gates ?? []).length > 0);
+      }),
     perform,
     endsAfter: powersClusterOff,
     async end(run) {
@@ -87,7 +92,7 @@ export function converge({ nodes, rebuilds }: ConvergeWork = {}): Operation {
       // Comes first, so that the health checks do not see a sync that has only begun.
       const applications = await awaitApplications(run);
       const ending = {
-        ...withUnsyncedRoot(run, await finishRun(run, { nodes, rebuilds })),
+        ...withUnsyncedRoot(run, withWhatStays(run, await finishRun(run, { nodes, rebuilds }))),
         ...(applications.length > 0 && { applications }),
       };
       if ([0, ERROR_CODES['changes-pending'].exit].includes(ending.exit)) {
@@ -296,10 +301,22 @@ function pendingEnding(plan: Plan, cluster: Cluster): Ending | undefined {
       message: differences.every(({ isNotInEffect }) => isNotInEffect)
         ? `not in effect on ${names.join(', ')}: ${[...settings].join('; ')}`
         : `${nodesWithVerb(names, 'still differ')} from the file: ${settingsText(written)}`,
-      hint: [...new Set(differences.map((difference) => difference.why))].join('; '),
+      hint: pendingHint(plan),
     };
   }
   return undefined;
+}
+
+/** A single reason stands alone. Several each name their settings, and those that lack a consent share one command. */
+function pendingHint(plan: Plan): string {
+  const reasons = [...groupBy(pendingDifferences(plan), ({ why }) => why)];
+  const tokens = openConsentTokens(plan);
+  if (reasons.length === 1 && !lacksSeveralConsents(plan)) return reasons.map(([why]) => why).join('');
+  const others = reasons.filter(([, alike]) => alike[0].confirm === undefined);
+  return [
+    ...others.map(([why, alike]) => `${settingsText(alike.flatMap(({ differences }) => differences))}: ${why}`),
+    ...(tokens.length === 0 ? [] : [`${confirmText(tokens, 'ichor apply')} gives every consent that is missing.`]),
+  ].join('\n');
 }
 
 /** The final message of a run on selected nodes, whose success says nothing about the whole cluster. */

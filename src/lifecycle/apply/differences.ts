@@ -1,4 +1,5 @@
 /** Lists the differences on running nodes that the plan leaves unresolved. */
+import { tagOf } from '../../catalog/version.ts';
 import { whyChangeMustWait, whyDisruptionMustWait } from '../../observe/facts/holds.ts';
 import { missingEndpoint, type MissingEndpoint } from '../../observe/facts/new-endpoint.ts';
 import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
@@ -17,9 +18,13 @@ import {
   isImageRelated,
   isRegistrationOnlyTaint,
   addsOnlyExistingKernelArgs,
+  changesWithReboot,
+  removedFeatureOf,
   unknownChangeConsent,
+  upgradeAwaitedBy,
+  waitsForUpgradeReboot,
 } from '../config/index.ts';
-import { confirmText, consentToken } from '../core/consent/consent.ts';
+import { confirmText, consentToken, SYNC_MANIFESTS } from '../core/consent/consent.ts';
 import { isOnlyControlPlane } from '../core/step/admissions.ts';
 import { configOf, type Draft, type NodeDifference, untilConfirmed, type PendingReason } from '../core/step/draft.ts';
 import { settlesDifference } from '../core/step/step-kind.ts';
@@ -28,8 +33,17 @@ import { waitingReason } from '../../observe/facts/waiting-reason.ts';
 import { groupBy } from '../../base/node-names.ts';
 import { patchesMention } from '../../spec/patched.ts';
 
-/** `isKubernetesNext` means that the same run upgrades Kubernetes after this plan's steps. */
-export function differencesOf(draft: Draft, { isKubernetesNext = false } = {}): readonly NodeDifference[] {
+interface LaterStages {
+  /** The same run upgrades Kubernetes after this plan's steps. */
+  readonly isKubernetesNext?: boolean;
+  /** The nodes whose Talos version the run changes. */
+  readonly lastTalos?: ReadonlyMap<string, string> | undefined;
+}
+
+export function differencesOf(
+  draft: Draft,
+  { isKubernetesNext = false, lastTalos }: LaterStages = {},
+): readonly NodeDifference[] {
   const endpoint = missingEndpoint(draft.input.cluster, draft.input.observation);
   const all = draft.input.observation.nodes.flatMap((observed) => {
     const node = draft.input.cluster.nodes.find(({ name }) => name === observed.node);
@@ -37,10 +51,32 @@ export function differencesOf(draft: Draft, { isKubernetesNext = false } = {}): 
     if (draft.inventory.bindings.find(({ seen }) => seen === observed)?.conflict?.rule === 'role-changed') return [];
     return configDifferences(draft, node, observed, {
       isLater: isKubernetesNext ? isKubernetesImage : () => false,
+      whyCarried: (difference) => whyCarriedLater(draft, observed, difference, lastTalos),
       endpoint,
     });
   });
   return mergeConfirmFlags([...draft.differences, ...all]);
+}
+
+/** The reason of a change that an upgrade or a removal makes, although no step of this plan does. */
+function whyCarriedLater(
+  draft: Draft,
+  observed: NodeObservation,
+  difference: ConfigDifference,
+  lastTalos: LaterStages['lastTalos'],
+): string | PendingReason | undefined {
+  const feature = difference.mayGo === true ? removedFeatureOf(draft, difference) : undefined;
+  if (feature !== undefined)
+    return (
+      whyNothingChanges(draft, observed.node) ??
+      untilConfirmed([`remove:addon/${feature}`], (flag) => `it removes ${feature}, which needs your consent: ${flag}`)
+    );
+  const component = upgradeAwaitedBy(draft, observed, difference);
+  if (component !== undefined)
+    return `the change is applied when ${component} is upgraded to ${tagOf(draft.input.cluster.kubernetes)}`;
+  return changesWithReboot(observed).includes(difference) && waitsForUpgradeReboot(draft, observed, lastTalos)
+    ? 'the change is applied by the reboot of the Talos upgrade'
+    : undefined;
 }
 
 /** Merges the `--confirm` values of nodes that wait for the same reason, so that one command covers them all. */
@@ -57,6 +93,7 @@ function mergeConfirmFlags(differences: readonly NodeDifference[]): readonly Nod
 
 interface Waits {
   readonly isLater: (difference: ConfigDifference) => boolean;
+  readonly whyCarried: (difference: ConfigDifference) => string | PendingReason | undefined;
   readonly endpoint: MissingEndpoint | undefined;
 }
 
@@ -64,7 +101,7 @@ function configDifferences(
   draft: Draft,
   node: NodeSpec | undefined,
   observed: NodeObservation,
-  { isLater, endpoint }: Waits,
+  { isLater, whyCarried, endpoint }: Waits,
 ): readonly NodeDifference[] {
   const config = valueOf(observed.facts.config);
   if (config === undefined) return [];
@@ -86,9 +123,8 @@ function configDifferences(
     addsOnlyExistingKernelArgs(draft, observed, difference) ||
     (hasItsTaints === true && isOfTaints(difference));
   const inert = left.filter(isInert);
-  const running = left.filter((difference) => !isInert(difference));
-  const found = running.filter(({ wasFound }) => wasFound === true);
-  const others = running.filter(({ wasFound }) => wasFound !== true);
+  const found = left.filter((one) => !isInert(one) && one.wasFound === true);
+  const others = left.filter((one) => !isInert(one) && one.wasFound !== true);
   const whyBlocked = draft.barred.has(observed.node)
     ? 'this node is not changed while the plan reports an error about it'
     : whyNothingChanges(draft, observed.node);
@@ -101,11 +137,11 @@ function configDifferences(
     node !== undefined &&
     isOnlyControlPlane(draft.input.cluster, node) &&
     draft.input.confirmed?.has(`interrupt:${node.name}`) !== true;
+  const blockers = { whyBlocked, whyWithheld, whyNotReady, needsConsent, endpoint };
   const reasons = new Map<string, NodeDifference>();
   for (const difference of others) {
-    const given = isOfTaints(difference)
-      ? WHY_TAINTS_UNCHANGED
-      : whyNotApplied(observed.node, difference, { whyBlocked, whyWithheld, whyNotReady, needsConsent, endpoint });
+    const own = isOfTaints(difference) ? WHY_TAINTS_UNCHANGED : whyCarried(difference);
+    const given = own ?? whyNotApplied(observed.node, difference, blockers);
     const reason = typeof given === 'string' ? { why: given } : given;
     const differences = [...(reasons.get(reason.why)?.differences ?? []), difference];
     reasons.set(reason.why, { node: observed.node, differences, ...reason });
@@ -187,9 +223,7 @@ function whyNotApplied(node: string, difference: ConfigDifference, blockers: Cha
       if (replacesCni(difference)) return 'Ichor replaces no CNI but flannel: set the running CNI in the file';
       if (!affectsTalosManifests(difference))
         return 'this document cannot be added or deleted on a running node: keep it, and toggle it with `enabled`';
-      if (isInlineManifestChange(difference) && change === 'removed')
-        return 'Talos leaves the objects of a removed manifest in the cluster: `ichor apply --confirm sync:manifests` removes the manifest from the config';
-      return 'it changes objects that Talos created: `ichor apply --confirm sync:manifests` updates them, except those owned by GitOps, Helm or a person';
+      return untilSynced(difference);
     case 'installer':
       return 'only the Talos installer reads this setting, so it takes effect when the node is reinstalled';
     case 'reset':
@@ -216,6 +250,14 @@ function whyNotApplied(node: string, difference: ConfigDifference, blockers: Cha
     case undefined:
       return 'it is left as it is';
   }
+}
+
+function untilSynced(difference: ConfigDifference): PendingReason {
+  const why =
+    isInlineManifestChange(difference) && difference.change === 'removed'
+      ? 'Talos leaves the objects of a removed manifest in the cluster: `ichor apply --confirm sync:manifests` removes the manifest from the config'
+      : 'it changes objects that Talos created: `ichor apply --confirm sync:manifests` updates them, except those owned by GitOps, Helm or a person';
+  return { why, confirm: [SYNC_MANIFESTS] };
 }
 
 function interruptReason(node: string): PendingReason {

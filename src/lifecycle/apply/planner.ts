@@ -14,6 +14,7 @@ import {
   ciliumBeforeKernel,
   ciliumKernelFindings,
   missingHardwareFindings,
+  tailscaleFindings,
 } from '../add-ons/index.ts';
 import { type NodeSpec, controlPlanes } from '../../spec/model.ts';
 import {
@@ -93,6 +94,7 @@ import { planHouseMove } from './move-house.ts';
 import { planVersions, type PlannedVersions } from './versions.ts';
 import { traitsOf } from '../core/step/step-kind.ts';
 import { requestConsentOfOwners, versionOwnerFindings } from '../core/plan/version-owners.ts';
+import { planWhatStays } from './what-stays.ts';
 import { cniLinkFindings } from './cni-links.ts';
 
 /** Adds steps to the draft or puts them in order, and returns what the user should know. */
@@ -160,6 +162,8 @@ const PASSES: readonly Pass[] = [
   planReadBacks,
   ({ input, steps }) => (steps.length === 0 ? [] : newerReleaseFindings(input)),
   firecrackerFindings,
+  tailscaleFindings,
+  planWhatStays,
   downgradeFindings,
   endpointGapFindings,
   (draft, { changesKubernetes, kubernetes }) =>
@@ -207,12 +211,15 @@ function sequenceDisruptions({ input: { cluster, observation }, steps }: Draft):
 }
 
 /** Plans the Kubernetes upgrade after all other steps, then records the differences that no step changes. */
-function planKubernetesStage(draft: Draft, { kubernetes }: PlannedVersions): readonly Finding[] {
+function planKubernetesStage(draft: Draft, { kubernetes, lastTalos }: PlannedVersions): readonly Finding[] {
   const findings = [
     ...(kubernetes === undefined ? [] : planKubernetesUpgrade(draft, kubernetes)),
     ...planManifestSync(draft),
   ];
-  const differences = differencesOf(draft, { isKubernetesNext: isKubernetesNext(draft, kubernetes, findings) });
+  const differences = differencesOf(draft, {
+    isKubernetesNext: isKubernetesNext(draft, kubernetes, findings),
+    lastTalos,
+  });
   draft.differences.splice(0, Infinity, ...differences);
   return findings;
 }

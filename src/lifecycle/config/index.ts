@@ -17,6 +17,7 @@ export {
   withClusterDefaults,
 } from './cluster-defaults.ts';
 export { changeText, isSendable, isHostname, isRegistrationOnlyTaint, networkChanges } from './config-differences.ts';
+export { missingFiles, settingsWithImage, upgradeAwaitedBy } from './component-settings.ts';
 export { deleteKubeVipPod } from './end-kube-vip.ts';
 export { kubeVipDelayFinding } from './held-vip.ts';
 export {
@@ -45,13 +46,16 @@ export { isImageRelated, neededName, neededNames, needText, planImageMatches } f
 export {
   admit,
   changesWithReboot,
+  mayShareReboot,
+  rebootingStepOf,
   requestRebootConsent,
   planConfigReboots,
   rebootForConfig,
   storeForBoot,
+  waitsForUpgradeReboot,
 } from './steps/reboot-for-config.ts';
 export { planManifestRestore } from './steps/restore-manifests.ts';
-export { requestManifestSyncConsent, syncManifests } from './steps/sync-manifests.ts';
+export { removedFeatureOf, requestManifestSyncConsent, syncManifests } from './steps/sync-manifests.ts';
 export { foreignStagingFindings, planUnstaging } from './steps/unstage-config.ts';
 export { planNodeWrites } from './steps/write-node.ts';
 export { consentedUnknownChanges, unknownChangeConsent } from './unknown-changes.ts';

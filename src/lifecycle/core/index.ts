@@ -29,6 +29,7 @@ export { bundleRefusal, outdatedBundle, unfinishedRotation } from './plan/bundle
 export { isDisruption, countsTowardDisruptionLimit } from './plan/invariants.ts';
 export { skippedStepReasons, nodesWithVerb, settingsText } from './plan/pending-text.ts';
 export { withConsequences } from './plan/consequences.ts';
+export { lacksSeveralConsents, openConsentTokens } from './plan/open-consents.ts';
 export { barringFindings, isEmpty, isStopped, pendingDifferences, type Plan } from './plan/plan.ts';
 export { pulledImages } from './plan/pulled-images.ts';
 export { UNATTENDED_COMMAND, unattendedSubplan } from './plan/unattended.ts';

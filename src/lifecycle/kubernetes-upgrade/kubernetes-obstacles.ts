@@ -6,6 +6,7 @@ import { deadUnnamedNodes, registeredNode } from '../../observe/facts/kubernetes
 import type { KubernetesComponentState } from '../../observe/facts/kubernetes-components.ts';
 import { valueOf, type NodeObservation, type Observation } from '../../observe/facts/observation.ts';
 import { identify } from '../../observe/inventory/inventory.ts';
+import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { NodeSpec } from '../../spec/model.ts';
@@ -15,6 +16,22 @@ interface UpgradingComponent {
   readonly node: NodeSpec;
   readonly observed: NodeObservation;
   readonly seen: KubernetesComponentState;
+  /** The changes that wait for its upgrade. */
+  readonly settings: readonly ConfigDifference[];
+}
+
+/** The arguments that Kubernetes `version` refuses, and that the file removes or changes. */
+export function leavingArguments(
+  { seen: { flags }, settings }: UpgradingComponent,
+  version: string,
+): readonly string[] {
+  const names = (flags === undefined ? [] : removedSettings(flags, version)).flatMap((one) => one.names);
+  const isChanged = (name: string): boolean =>
+    settings.some(
+      ({ document, path, change }) =>
+        (change !== 'added' && path.split(/[.[]/).includes(name)) || (document === 'KubeletConfig' && path === ''),
+    );
+  return [...new Set(names)].filter(isChanged);
 }
 
 export function obstaclesTo(input: PlanInput, due: readonly UpgradingComponent[], version: string): readonly Finding[] {
@@ -32,8 +49,15 @@ export function obstaclesTo(input: PlanInput, due: readonly UpgradingComponent[]
     ...removedApiFindings(observation, version),
     ...absentNodes(input, version),
     ...oldKubeProxyFindings(observation, version),
-    ...due.flatMap(({ node, seen: { name, flags } }) => {
-      const removed = flags === undefined ? [] : removedSettings(flags, version);
+    ...due.flatMap((component) => {
+      const {
+        node,
+        seen: { name, flags },
+      } = component;
+      const leaving = leavingArguments(component, version);
+      const removed = (flags === undefined ? [] : removedSettings(flags, version))
+        .filter(({ names }) => !names.some((one) => leaving.includes(one)))
+        .map(({ text }) => text);
       if (removed.length === 0) return [];
       return [
         obstacle(

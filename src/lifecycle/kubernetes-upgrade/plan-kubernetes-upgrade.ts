@@ -9,20 +9,33 @@ import { whyChangeMustWait, whyClusterNotReady } from '../../observe/facts/holds
 import type { KubernetesComponentState } from '../../observe/facts/kubernetes-components.ts';
 import { nodesInRolloutOrder } from '../../observe/facts/node-turns.ts';
 import { nodeIn, valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
-import { isInlineManifestChange } from '../../observe/machine-config/inert-differences.ts';
-import { isImageOf, kubernetesImages, type ImageComponent } from '../../observe/machine-config/kubernetes-images.ts';
+import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
+import {
+  changesForm,
+  isImageOf,
+  kubernetesImages,
+  type ImageComponent,
+} from '../../observe/machine-config/kubernetes-images.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { controlPlanes, type NodeSpec } from '../../spec/model.ts';
 import { configValues } from '../../talos/config-values.ts';
 import { effectiveConfig } from '../../talos/effective/effective-config.ts';
-import { changeConfig, requestManifestSyncConsent, syncManifests } from '../config/index.ts';
-import { SYNC_MANIFESTS } from '../core/consent/consent.ts';
+import {
+  changeConfig,
+  changeText,
+  missingFiles,
+  requestManifestSyncConsent,
+  settingsWithImage,
+  syncManifests,
+} from '../config/index.ts';
+import { confirmText, SYNC_MANIFESTS } from '../core/consent/consent.ts';
 import { configOf, factDigests, type Draft } from '../core/step/draft.ts';
 import { ESTIMATES_MS } from '../core/step/estimates.ts';
+import { isPlannedChange } from '../core/step/step-kind.ts';
 import type { Step } from '../core/step/step.ts';
 import { detectDowngrade } from '../core/step/traits.ts';
-import { obstaclesTo, outdatedManifests } from './kubernetes-obstacles.ts';
+import { leavingArguments, obstaclesTo, outdatedManifests } from './kubernetes-obstacles.ts';
 import { pullKubernetes } from './steps/pull-kubernetes.ts';
 import { upgradeKubernetes } from './steps/upgrade-kubernetes.ts';
 import { changesOf, COMPONENT_ORDER, type Change } from './upgrade-order.ts';
@@ -43,6 +56,8 @@ export function planKubernetesUpgrade(draft: Draft, version: string): readonly F
   // A planned config change may remove the obstacles, so check again in the next round.
   if (obstacles.length > 0)
     return draft.steps.some(({ kind }) => kind === 'change-config') ? [upgradeFollows(version, obstacles)] : obstacles;
+  const unwritten = due.filter((component) => component.isLast && lacksFiles(draft, component));
+  if (unwritten.length > 0) return [waitsForFiles(version, unwritten)];
   const before = draft.steps.filter(({ node }) => node === undefined || isReached(draft, node)).map(({ id }) => id);
   const pulls = planPulls(draft, { due, version, before });
   let last = pulls;
@@ -74,6 +89,24 @@ export function laterKubernetesFindings(draft: Draft, version: string | undefine
     })),
     ...outdated,
   ];
+}
+
+/** True if the component's new settings name a file that no step of the plan writes. */
+function lacksFiles(draft: Draft, { node, observed, settings }: ComponentUpgrade): boolean {
+  return settings.length > 0 && missingFiles(draft, observed).some((file) => !isPlannedChange(draft, node.name, file));
+}
+
+function waitsForFiles(version: string, components: readonly ComponentUpgrade[]): Finding {
+  const nodes = [...new Set(components.map(({ node }) => node.name))];
+  const names = [...new Set(components.map(({ name }) => name))].join(', ');
+  return {
+    ...byRule('kubernetes-waits-for-file'),
+    message: `the upgrade to Kubernetes ${version} waits: the new settings of ${names} name a file of \`machine.files\`, which Talos writes only at a boot`,
+    hint: `${confirmText(
+      nodes.map((name) => `reboot:${name}` as const),
+      'ichor apply',
+    )} writes the file first, and then upgrades.`,
+  };
 }
 
 const UPGRADE_FOLLOWS_RULE = 'kubernetes-upgrade-follows';
@@ -121,7 +154,6 @@ export function planManifestSync(draft: Draft): readonly Finding[] {
     ...updatedObjectFindings(statuses),
     ...skippedObjectFindings(draft, statuses),
     ...disabledComponentFindings(draft),
-    ...removedManifests(draft),
   ];
 }
 
@@ -139,25 +171,6 @@ function disabledComponentFindings({ input }: Draft): readonly Finding[] {
     message: `${object} is disabled in the config, but keeps running: neither Talos nor Ichor removes it`,
     hint: `Once another component has taken over its job, run \`ichor kubectl -- -n kube-system delete ${object}\`.`,
   }));
-}
-
-function removedManifests({ input }: Draft): readonly Finding[] {
-  const isRemoved = input.observation.nodes
-    .flatMap(({ facts }) => valueOf(facts.config)?.differences ?? [])
-    .some(
-      (difference) =>
-        isInlineManifestChange(difference) && difference.change === 'removed' && difference.mayGo === true,
-    );
-  if (!isRemoved) return [];
-  const message =
-    'an inline manifest is removed from the configs, and its objects stay in the cluster: neither Talos nor Ichor removes them';
-  return [
-    {
-      ...byRule('manifest-stays'),
-      message,
-      hint: 'Delete the objects with `ichor kubectl` when nothing needs them.',
-    },
-  ];
 }
 
 /** Lists the objects that the sync is expected to update, including kube-proxy, whose manifest gets the new version during the upgrade. */
@@ -224,6 +237,10 @@ interface ComponentUpgrade {
   readonly image: string;
   readonly from: string;
   readonly seen: KubernetesComponentState;
+  /** The changes that arrive with the file's version. */
+  readonly settings: readonly ConfigDifference[];
+  /** `image` is that of the file, and not of a stage on the way. */
+  readonly isLast: boolean;
 }
 
 /** The components to upgrade, node by node. */
@@ -245,7 +262,8 @@ function componentsToUpgrade(draft: Draft, version: string): readonly ComponentU
       if (seen.wantedImage === image && running !== undefined && running === imageVersion(image)) return [];
       // An earlier run may have upgraded the component beyond this stage.
       if (image !== last && isNewer(from, version)) return [];
-      return [{ name, node, observed, image, from, seen }];
+      const settings = settingsWithImage(draft, observed, name);
+      return [{ name, node, observed, image, from, seen, settings, isLast: image === last }];
     }),
   );
   // A restarting static pod briefly reports no image, and an unregistered kubelet reports no version. An upgrade waits for these components, but
@@ -317,8 +335,16 @@ function changeStep(draft: Draft, { change, version, after }: ChangeStepInput): 
   const { name, node, observed, image, from } = lead;
   const others = change.filter((component) => component !== lead);
   const running = change.map((component) => component.name).filter((part) => part !== 'kube-proxy');
-  const differences = (valueOf(observed.facts.config)?.differences ?? []).filter((difference) =>
-    change.some((component) => isImageOf(component.name, difference)),
+  const all = valueOf(observed.facts.config)?.differences ?? [];
+  // In a stage on the way, an image stays at its present place in the config, with the component's other settings.
+  const stays = (component: ComponentUpgrade): boolean =>
+    !component.isLast && component.settings.length > 0 && changesForm(component.name, all);
+  const differences = all.filter((difference) =>
+    change.some((component) => isImageOf(component.name, difference) && !stays(component)),
+  );
+  const settings = change.flatMap((component) => (component.isLast ? component.settings : []));
+  const drops = change.flatMap((component) =>
+    component.isLast ? [] : leavingArguments(component, version).map((argument) => `${component.name} ${argument}`),
   );
   return upgradeKubernetes.make(draft, {
     node: node.name,
@@ -334,7 +360,9 @@ function changeStep(draft: Draft, { change, version, after }: ChangeStepInput): 
         otherParts: others.map((other) => other.name),
         otherImages: others.map((other) => other.image),
       }),
-      places: differences.flatMap(({ place }) => place ?? []),
+      places: [...differences, ...settings].flatMap(({ place }) => place ?? []),
+      ...(settings.length > 0 && { changes: settings.map(changeText) }),
+      ...(drops.length > 0 && { drops }),
     },
     because: `it is ${from}`,
     impact: running.length === 0 ? 'live' : 'restart',

@@ -1,5 +1,5 @@
 /** A move and a rename reboot their node anyway, so they take along the settings that only a boot applies. */
-import { rebootForConfig } from '../config/index.ts';
+import { rebootForConfig, rebootingStepOf } from '../config/index.ts';
 import { withoutSteps } from '../core/plan/plan.ts';
 import type { Draft } from '../core/step/draft.ts';
 import type { Step, Texts } from '../core/step/step.ts';
@@ -12,14 +12,10 @@ export function bootText({ bootChanges }: BootChanges): string {
   return bootChanges === undefined ? '' : ` that also applies ${bootChanges.join(', ')}`;
 }
 
-const REBOOTING_KINDS = ['move-node', 'rename-node'];
-
 export function withSharedReboots({ steps, input: { reviewedSteps } }: Draft): readonly Step[] {
   let shared: readonly Step[] = steps;
   for (const { id, node, args } of rebootForConfig.among(steps)) {
-    const host = steps.find(
-      (step) => step.node === node && step.impact === 'reboot' && REBOOTING_KINDS.includes(step.kind),
-    );
+    const host = rebootingStepOf(steps, node);
     // A plan that an earlier release has saved runs as it was reviewed. New subnets of etcd need that step's own wait.
     if (host === undefined || reviewedSteps?.has(id) === true || args.peerSubnets !== undefined) continue;
     const taken: BootChanges = { bootChanges: args.changes, bootPlaces: args.places };

@@ -9,10 +9,11 @@ import type { Finding } from '../../spec/finding.ts';
 import { controlPlanes } from '../../spec/model.ts';
 import { configValues } from '../../talos/config-values.ts';
 import { effectiveConfig } from '../../talos/effective/effective-config.ts';
-import { changesWithReboot, requestRebootConsent } from '../config/index.ts';
+import { changesWithReboot } from '../config/index.ts';
 import { confirmText } from '../core/consent/consent.ts';
 import { configOf, type Draft } from '../core/step/draft.ts';
 import { findingAboutNode } from '../core/step/node-finding.ts';
+import { takesRebootChanges } from './boot-settings.ts';
 
 export const ETCD_OBSTACLE = 'etcd-argument';
 
@@ -38,7 +39,7 @@ export function etcdObstacles(draft: Draft, observed: NodeObservation, talos: st
     etcdProblems(settings, talos).flatMap(({ text, isCertain }) => (isCertain && !known.has(text) ? text : []));
   const [now, afterwards] = [problemsOf(running), problemsOf(afterChanges)];
   if (now.length + afterwards.length === 0) return [];
-  const isChanged = due.length > 0 && requestRebootConsent(draft, node, due);
+  const isChanged = takesRebootChanges(draft, observed);
   const hint =
     afterwards.length === 0
       ? `${confirmText([`reboot:${node}`])} changes its config with the same reboot.`

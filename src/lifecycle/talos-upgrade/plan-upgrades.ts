@@ -2,7 +2,6 @@
  * Plans upgrades for nodes whose image differs from the spec, and lists the nodes that must wait, with the reason. An upgrade disrupts a node, so
  * none is planned until the cluster is up.
  */
-import { plural } from '../../base/plural.ts';
 import { optional } from '../../base/record.ts';
 import type { CatalogFinding } from '../../catalog/finding.ts';
 import { compareVersions } from '../../catalog/version.ts';
@@ -17,13 +16,11 @@ import { controlPlanes, type NodeSpec } from '../../spec/model.ts';
 import { documentName } from '../../talos/config-values.ts';
 import {
   changesForInstaller,
-  changesWithReboot,
   changeText,
   contentGaps,
   driftDifferences,
   neededNames,
   nodeImageDrift,
-  requestRebootConsent,
 } from '../config/index.ts';
 import { confirmText } from '../core/consent/consent.ts';
 import { violationsOfStart, quorumLossWithout } from '../core/plan/invariants.ts';
@@ -33,6 +30,8 @@ import { recoveryArguments } from '../core/step/node-back.ts';
 import { barredNodes } from '../core/step/node-finding.ts';
 import type { Texts } from '../core/step/step.ts';
 import { installDiskMoved } from '../volumes/index.ts';
+import { bootSettings } from './boot-settings.ts';
+import { lostDefaultRuntime, lostExtensions } from './removed-extensions.ts';
 import { ETCD_OBSTACLE, etcdObstacles } from './etcd-obstacles.ts';
 import { planInstaller, installerArgumentFindings, installerKindFindings, staleInstaller } from './installers.ts';
 import { unknownDefaultFindings } from './grub-default.ts';
@@ -64,8 +63,9 @@ export function planUpgrades(draft: Draft): readonly Finding[] {
     // The previous image may be the one in the file, so the next round decides.
     if (bad?.keeps === undefined && wasPlanned(draft, `revert-boot/${node.name}`)) continue;
     if (found.kind !== 'differs' || mayRollBackAutomatically(draft, observed, wanted)) continue;
+    const removal = { node: node.name, drift: found.drift, wanted, config: configOf(draft, node.name) };
     findings.push(
-      ...lostExtensions(node, found.drift),
+      ...lostExtensions(removal).map((finding) => toNodeFinding(node, finding)),
       ...overlayFindings(node, observed, wanted),
       ...unbootedImageFindings(node, observed),
     );
@@ -73,6 +73,7 @@ export function planUpgrades(draft: Draft): readonly Finding[] {
     const refusals = [
       ...signature.filter(({ severity }) => severity === 'error'),
       ...versionIncompatibilities(draft, observed, wanted),
+      ...lostDefaultRuntime(removal),
       ...staleInstaller(draft, observed, wanted),
       ...etcdObstacles(draft, observed, wanted.talos),
       ...etcd36Obstacles(draft.input, node, wanted.talos),
@@ -209,11 +210,9 @@ function upgradeArgs(
   draft: Draft,
   { node, observed, wanted, drift }: Omit<PendingUpgrade, 'drift'> & { readonly drift: ImageChanges },
 ): UpgradeStep['args'] {
-  // Config changes that need a reboot share the upgrade's reboot.
-  const due = changesWithReboot(observed);
-  const changes = due.length > 0 && requestRebootConsent(draft, node.name, due) ? due : [];
+  const { changes, needed, late, held } = bootSettings(draft, observed, drift.extensions);
   const settings = changesForInstaller(observed);
-  const placesOf = (all: typeof due): Texts => all.flatMap(({ place }) => place ?? []);
+  const placesOf = (all: typeof changes): Texts => all.flatMap(({ place }) => place ?? []);
   return {
     installer: wanted.installer,
     talos: wanted.talos,
@@ -236,6 +235,9 @@ function upgradeArgs(
       changes: [...settings, ...changes].map(changeText),
       places: placesOf([...settings, ...changes]),
     }),
+    ...(needed.length > 0 && { neededPlaces: placesOf(needed) }),
+    ...(late.length > 0 && { latePlaces: placesOf(late) }),
+    ...(held.length > 0 && { waitsWith: held.map(changeText) }),
     ...(settings.length > 0 && { installerPlaces: placesOf(settings) }),
     ...recoveryArguments(draft.input.cluster, node, observed),
   };
@@ -310,18 +312,6 @@ function onlyVoterFindings({ input, steps }: Draft): readonly Finding[] {
           }
         : [],
     );
-}
-
-/** Warns prominently about removed extensions, since the node may lose its iSCSI volumes or GPU at the next boot. */
-function lostExtensions(node: NodeSpec, { extensions: { removed } }: ImageDrift): readonly Finding[] {
-  if (removed.length === 0) return [];
-  return [
-    toNodeFinding(node, {
-      ...byRule('extensions-removed'),
-      message: `${node.name} runs ${removed.join(', ')}, and the image that the file asks for does not have ${plural(removed.length, 'it', 'them')}: the upgrade removes ${plural(removed.length, 'it', 'them')}`,
-      hint: `To keep ${plural(removed.length, 'it', 'them')}: image: { extensions+: [${removed.join(', ')}] }`,
-    }),
-  ];
 }
 
 function imageFindings(node: NodeSpec, observed: NodeObservation, wanted: WantedImage): readonly Finding[] {

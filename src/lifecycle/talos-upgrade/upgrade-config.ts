@@ -7,13 +7,17 @@ import { isTalosError } from '../../talos-api/errors.ts';
 import { readStoredMachineConfig } from '../../talos-api/resources/machine-config.ts';
 import { withPlannedChanges } from '../config/index.ts';
 import { renderedConfig, type OpenNode } from '../core/step/change-node.ts';
-import { readRunningConfig, refuseIfOthersStaged, sendConfig } from '../core/step/send-config.ts';
+import { applyOrStageConfig, readRunningConfig, refuseIfOthersStaged, sendConfig } from '../core/step/send-config.ts';
 import type { StepContext } from '../core/step/step-context.ts';
 import type { ConfigChanges, NodeStep, Texts } from '../core/step/step.ts';
 
 export type UpgradeConfig = Partial<ConfigChanges> & {
   /** Those of `places` that the installer reads. */
   installerPlaces?: Texts;
+  /** The settings without which the boot may not finish. They are staged even if the running Talos refuses the others. */
+  neededPlaces?: Texts;
+  /** Those of them that only the new Talos takes. */
+  latePlaces?: Texts;
 };
 
 /** Call it before `storeForNextBoot`, since it replaces a staged config. A killed run may have done this already. */
@@ -51,18 +55,39 @@ export async function storeForNextBoot(
 ): Promise<void> {
   const { name, session, options } = node;
   const wanted = rendered.get(name);
-  if (wanted === undefined || (wanted.imageNeeds === undefined && step.args.places === undefined)) return;
+  const { places = [], neededPlaces = [], latePlaces = [] } = step.args;
+  if (wanted === undefined || (wanted.imageNeeds === undefined && places.length + neededPlaces.length === 0)) return;
   const stored = (await readStoredMachineConfig(session, options))?.text ?? (await readRunningConfig(node));
   const talos = await readTalosVersion(session, options);
+  const links = await readLinks(session, options);
   const needed = withImageNeeds(stored, wanted, talos);
-  try {
-    const links = await readLinks(session, options);
-    const changed = withPlannedChanges(needed, step, { wanted, talos, digest, links });
+  const stage = async (chosen: Texts): Promise<void> => {
+    const sending = { ...step, args: { ...step.args, places: chosen.filter((place) => !latePlaces.includes(place)) } };
+    const changed = withPlannedChanges(needed, sending, { wanted, talos, digest, links });
     if (changed !== stored) await sendConfig(node, changed, 'staged');
+  };
+  try {
+    await stage([...places, ...neededPlaces]);
   } catch (reason) {
-    if (step.args.places === undefined || !(reason instanceof IchorError) || isTalosError(reason)) throw reason;
-    // The running Talos may reject a setting that the new version supports. The next round then applies the setting, with another reboot.
+    const hasOthers = places.some((place) => !neededPlaces.includes(place));
+    if (!hasOthers || !(reason instanceof IchorError) || isTalosError(reason)) throw reason;
+    // The running Talos may reject a setting that the new version supports. A later round then applies the setting, with another reboot.
     report(`${name} gets its config changes after the upgrade (${reason.message})`);
-    if (needed !== stored) await sendConfig(node, needed, 'staged');
+    await stage(neededPlaces);
   }
+}
+
+/** Sends what the first boot of the new Talos waits for, and the old one did not know. */
+export async function sendDuringBoot(
+  step: NodeStep<UpgradeConfig>,
+  node: OpenNode,
+  context: StepContext,
+): Promise<void> {
+  const { session, options } = node;
+  const [running, wanted] = [await readRunningConfig(node), renderedConfig(context, node.name)];
+  const [talos, links] = [await readTalosVersion(session, options), await readLinks(session, options)];
+  const sending = { ...step, args: { ...step.args, places: step.args.latePlaces ?? [] } };
+  const changed = withPlannedChanges(running, sending, { wanted, talos, digest: context.digest, links });
+  const config = withImageNeeds(changed, wanted, talos);
+  if (config !== running) await applyOrStageConfig(node, config);
 }

@@ -40,11 +40,13 @@ import type { Digest } from '../machine-config/digest.ts';
 import { withEtcdEffects } from '../machine-config/etcd-subnets.ts';
 import { inWantedFormat } from '../machine-config/mixed-format.ts';
 import { withImageNeeds } from '../machine-config/image-needs.ts';
+import { remnantsOf } from '../machine-config/remnants.ts';
 import { withoutSameNetwork, type MachineLink } from '../machine-config/same-network.ts';
 import { markUnknown, unknownSettings } from '../machine-config/unknown-settings.ts';
 import type { ConfigObservation } from './observation.ts';
 import type { IsDefault } from '../machine-config/talos-defaults.ts';
 import { isStagedByOthers } from '../machine-config/staged-mark.ts';
+import { isWithdrawnRoutes } from '../machine-config/tailscale-state.ts';
 import { unwantedStored } from '../machine-config/unwanted-stored.ts';
 import type { WantedConfig } from '../machine-config/wanted-config.ts';
 import { optional } from '../../base/record.ts';
@@ -144,6 +146,7 @@ async function compareNodeConfigs(
     differences: running === active ? found : annotateRewritten(found, active, digest),
     ...parts,
     ...(running === active ? {} : { isRewritten: true }),
+    ...remnantsOf(running, config, found),
     ...(found.some(({ document }) => isFirewallDocument(document)) && {
       firewall: effectiveConfig(configValues(running) ?? []).firewall,
     }),
@@ -364,6 +367,7 @@ function withoutSameMeaning(
   );
   return differences
     .filter((difference) => !addsOnlyDefaultSize(difference, running))
+    .filter((difference) => !isWithdrawnRoutes(difference, running, wanted))
     .filter((difference) => !hasSameNames(difference, [running, wanted]))
     .filter(({ document }) => document !== ENCRYPTION || encryptionIn(running) !== encryptionIn(wanted))
     .filter(

@@ -16,6 +16,7 @@ import type { ManifestStatus, MissingObject } from '../../kubernetes/bootstrap-m
 import type { IchorErrorCode } from '../../base/errors.ts';
 import type { ConfigDifference } from '../machine-config/diff.ts';
 import type { NodeDrift } from './node-keys.ts';
+import type { Remnants } from '../machine-config/remnants.ts';
 import type { Leftover } from '../machine-config/extension-leftovers.ts';
 import type { VmObservation } from '../../providers/proxmox/machines.ts';
 import type { Handover } from '../machine-config/handover.ts';
@@ -404,7 +405,7 @@ export interface ObservedLink {
  * The comparison of the running machine config with the rendered one. It holds no secrets: the digest is keyed, and the differences are
  * redacted.
  */
-export interface ConfigObservation {
+export interface ConfigObservation extends Remnants {
   readonly digest: string;
   readonly wantedDigest: string;
   readonly differences: readonly ConfigDifference[];

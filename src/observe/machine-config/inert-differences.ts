@@ -95,7 +95,7 @@ function hasAllObjects({ running, wanted }: ComparedConfigs): boolean {
 }
 
 /** The objects of the inline manifests, keyed by name. Undefined if a manifest cannot be parsed. */
-function objectsIn(config: string): ReadonlyMap<string, Fields> | undefined {
+export function objectsIn(config: string): ReadonlyMap<string, Fields> | undefined {
   const objects = new Map<string, Fields>();
   for (const text of (configValues(config) ?? []).map(fieldsOf).flatMap(manifestsOf)) {
     const values = configValues(text);

@@ -1,7 +1,7 @@
 /** Locates the images and arguments of Kubernetes components in a machine config, in any Talos version's format. */
 import { retagImage, imageVersion } from '../../catalog/kubernetes-upgrade.ts';
 import { compareVersions } from '../../catalog/version.ts';
-import { fieldsOf, textField, type Fields } from '../../base/record.ts';
+import { fieldsOf, listField, textField, type Fields } from '../../base/record.ts';
 import { configValues } from '../../talos/config-values.ts';
 import type { ConfigDifference } from './diff.ts';
 import type { WantedConfig } from './wanted-config.ts';
@@ -12,7 +12,7 @@ interface ImageLocation {
   readonly kind: string;
 }
 
-const IMAGE_LOCATIONS = {
+export const IMAGE_LOCATIONS = {
   'kube-apiserver': { path: ['cluster', 'apiServer'], kind: 'KubeAPIServerConfig' },
   'kube-controller-manager': { path: ['cluster', 'controllerManager'], kind: 'KubeControllerManagerConfig' },
   'kube-scheduler': { path: ['cluster', 'scheduler'], kind: 'KubeSchedulerConfig' },
@@ -66,6 +66,55 @@ export function isImageOf(
   return document === 'v1alpha1'
     ? path === `${place.path.join('.')}.image`
     : document === place.kind && path === 'image';
+}
+
+/** The keys of a component's section that its program reads, and so may refuse. */
+const PROGRAM_SETTING =
+  /^(extraArgs|env|extraVolumes|extraMounts|extraConfig|config|credentialProviderConfig|admissionControl|auditPolicy|authorizationConfig)\b/;
+
+const COMPONENT_OF_KIND: Readonly<Record<string, ImageComponent>> = {
+  KubeAdmissionControlConfig: 'kube-apiserver',
+  KubeAuditPolicyConfig: 'kube-apiserver',
+  KubeAuthenticationConfig: 'kube-apiserver',
+  KubeAuthorizerConfig: 'kube-apiserver',
+  KubeCredentialProviderConfig: 'kubelet',
+};
+
+/**
+ * The component whose arguments, config files or mounts the difference changes. kube-proxy is left out: its DaemonSet gets image and arguments
+ * together, from the manifest sync.
+ */
+export function componentConfiguredBy(
+  difference: ConfigDifference,
+  all: readonly ConfigDifference[],
+): ImageComponent | undefined {
+  const { document, path } = difference;
+  const [kind = ''] = document.split('/', 1);
+  const configures = (component: ImageComponent): boolean => {
+    const place: ImageLocation = IMAGE_LOCATIONS[component];
+    const section = kind === 'v1alpha1' ? `${place.path.join('.')}.` : '';
+    if (kind === 'v1alpha1' ? !path.startsWith(section) : kind !== place.kind) return false;
+    return PROGRAM_SETTING.test(path.slice(section.length)) || changesForm(component, all);
+  };
+  if (isKubernetesImage(difference)) return undefined;
+  return COMPONENT_OF_KIND[kind] ?? COMPONENTS.find((one) => one !== 'kube-proxy' && configures(one));
+}
+
+/** True if the component's settings move between their document and v1alpha1 fields. Talos refuses a config with both, so all move at once. */
+export function changesForm(component: ImageComponent, differences: readonly ConfigDifference[]): boolean {
+  return differences.some(({ document, path }) => document === IMAGE_LOCATIONS[component].kind && path === '');
+}
+
+/** The indexes of the entries of `machine.files` that the component's arguments or mounts name, by their own path or by a folder. */
+export function filesReadBy(config: string, component: ImageComponent): readonly number[] {
+  const documents = (configValues(config) ?? []).map(fieldsOf);
+  const paths = JSON.stringify(sectionsAt(documents, IMAGE_LOCATIONS[component])).match(/(?<=["=,])\/[^",]+/g) ?? [];
+  return documents
+    .flatMap((document) => listField(fieldsOf(document['machine']), 'files'))
+    .flatMap((file, index) => {
+      const own = `${textField(fieldsOf(file), 'path')}/`;
+      return paths.some((path) => own.startsWith(`${path.replace(/\/$/, '')}/`)) ? index : [];
+    });
 }
 
 export function isKubernetesImage(difference: ConfigDifference): boolean {

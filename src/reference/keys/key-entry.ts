@@ -5,6 +5,7 @@ export const CHANGES = {
   none: 'Nothing is sent to a node. The next command uses the new value.',
   live: 'Applied at once. Nothing restarts.',
   restart: 'Services restart, on one control plane at a time. The node stays up.',
+  login: 'The service restarts, but reads the value only when the node logs in. `ichor plan` says how to apply it.',
   network: 'Applied on trial, one node at a time. A node that loses its connection rolls back by itself.',
   reboot: 'The node reboots, after you confirm it.',
   resize: 'The node is drained and its VM is stopped and started, after you confirm it.',

@@ -36,6 +36,11 @@ export const FEATURE_RULES = {
     '`ichor explain FEATURE` lists the values.',
   ],
   'feature-order': ['error', 'Features depend on each other in a cycle.', 'Remove one `after`.'],
+  'feature-stays': [
+    'notice',
+    'The removal of a feature leaves something behind.',
+    'Delete what the finding names, once nothing needs it.',
+  ],
   'feature-taint': [
     'warning',
     'A patch taints a storage node. The add-on tolerates only the taints under `taints`, so its volumes do not work there.',
@@ -160,7 +165,7 @@ export const FEATURE_RULES = {
   'proxmox-csi-url': ['error', 'The Proxmox CSI driver has no API URL.', 'Set the option `url`.'],
   'ts-accept-own': [
     'error or warning',
-    "Nodes accept routes and advertise the cluster's own networks, so cluster traffic would go through the tailnet. It is a warning if only a patch sets those networks.",
+    "Nodes accept routes and advertise the cluster's own networks, so cluster traffic would go through the tailnet. It is a warning for a part of `network.subnet`, and if only a patch sets those networks.",
     'Remove `acceptRoutes`, or advertise other networks.',
     'advice',
   ],
@@ -169,6 +174,18 @@ export const FEATURE_RULES = {
     'The node logs in to Tailscale at every boot, which fails once the key expires.',
     'Remove `authOnce: false`.',
     'advice',
+  ],
+  'ts-edit-ignored': [
+    'warning',
+    'The plan changes a setting that Tailscale reads only when the node logs in.',
+    "Follow the finding's hint, which applies the setting with one more run.",
+    'in-plan',
+  ],
+  'ts-edit-refused': [
+    'warning',
+    'The node runs `tailscale up` at every start, and that refuses to drop a flag or to change its server.',
+    'Add `--reset` to `extraArgs`, and `--force-reauth` for another server.',
+    'in-plan',
   ],
   'ts-hostname-shared': [
     'warning',
@@ -188,6 +205,7 @@ export const FEATURE_RULES = {
     'Set `tags`, or use an auth key.',
     { breaks: ['install', 'config'] },
   ],
+  'ts-key-unused': ['notice', 'A node that is logged in to Tailscale does not use a new auth key.', 'Nothing to do.'],
   'ts-node-ip': ['warning', "A tailnet address may become the node's own address.", 'Set `network.subnet`.', 'advice'],
   'ts-operator': ['error', "The Tailscale operator's options are incomplete.", 'Set `clientId` and `clientSecret`.'],
   'ts-routes-part': [

@@ -200,9 +200,19 @@ export const MACHINE_RULES = {
     'Talos has a newer manifest for an object than the one in the cluster.',
     'Run `ichor apply --confirm sync:manifests`.',
   ],
+  'default-runtime-removed': [
+    'error',
+    "The upgrade removes the extension that provides containerd's default runtime, so the node would run no pod.",
+    'Remove `default_runtime_name` from the patches too, or keep the extension.',
+  ],
+  'kubernetes-waits-for-file': [
+    'notice',
+    "A component's new settings name a file of `machine.files`, so its upgrade waits for the reboot that writes the file.",
+    'Add `--confirm reboot:NODE`.',
+  ],
   'manifest-stays': [
     'warning',
-    'A component is disabled in the config, but still runs in the cluster.',
+    'A component is disabled in the config, or an inline manifest is removed, and its objects stay in the cluster.',
     'Delete it with kubectl, as the finding shows.',
     'in-plan',
   ],

@@ -1,6 +1,7 @@
 /** Kubernetes components exit at startup if given an argument, API version or feature gate that their version does not know. */
 import { apiRemovedIn, runtimeConfigVersions } from '../../catalog/kubernetes-apis.ts';
 import { argumentProblem, gateRemovedIn, type KubernetesComponent } from '../../catalog/kubernetes-arguments.ts';
+import { isAtLeastMinor } from '../../catalog/version.ts';
 import { componentImage, type Component } from './component-config.ts';
 import { DEFAULT_TAG, type ConfigFacts } from './config.ts';
 
@@ -10,6 +11,9 @@ const NAMES: Readonly<Record<Component | 'kubelet', KubernetesComponent>> = {
   'kube-controller-manager': 'controllerManager',
   'kube-scheduler': 'scheduler',
 };
+
+/** The first minor that knows an API version. Only those that were tried on a real API server are listed. */
+const FIRST_SERVED: Readonly<Record<string, string>> = { 'scheduling.k8s.io/v1alpha3': '1.37' };
 
 /** The error that the component logs, or undefined if it starts. */
 export function startProblem(facts: ConfigFacts, component: Component | 'kubelet'): string | undefined {
@@ -28,7 +32,7 @@ export function startProblem(facts: ConfigFacts, component: Component | 'kubelet
   if (component === 'kube-apiserver' && !/^(0|([\d.]+([nuµm]?s|m|h))+)$/.test(ttl))
     return `invalid argument "${ttl}" for "--event-ttl" flag: time: invalid duration "${ttl}"`;
   const api = runtimeConfigVersions(extraArgs['runtime-config'] ?? '').find(
-    (name) => apiRemovedIn(name, version) !== undefined,
+    (name) => apiRemovedIn(name, version) !== undefined || !isAtLeastMinor(version, FIRST_SERVED[name] ?? '1.0'),
   );
   if (api !== undefined) return `group version ${api} that has not been registered`;
   const gates = (extraArgs['feature-gates'] ?? '').split(',').map((text) => text.split('=')[0] ?? '');

@@ -7,6 +7,7 @@ import { checkOptions } from '../../catalog/features/options.ts';
 import { nearest } from '../../catalog/nearest.ts';
 import { isAtLeastMinor } from '../../catalog/version.ts';
 import { byRule } from '../../reference/rules/rules.ts';
+import { overlaps, parseCidr } from '../ip.ts';
 import type { Finding } from '../finding.ts';
 import { controlPlanes, type Cluster, type Feature, type NodeSpec } from '../model.ts';
 import { featureDependency, featuresOf, installedFeatures, type NodeFeature } from '../node-features.ts';
@@ -127,6 +128,10 @@ function checkRendered(cluster: ConfiguredCluster): readonly Finding[] {
   return findingsOnNodes(cluster, ({ definition, use }, node) =>
     definition.lintRendered?.(use, {
       ranges: [...pods, ...services],
+      isOnSubnet(network) {
+        const [own, other] = [parseCidr(use.cluster.subnet ?? ''), parseCidr(network)];
+        return own !== undefined && other !== undefined && overlaps(own, other);
+      },
       taints: appliedTaints(cluster, node).filter(
         ({ key, effect }) => effect !== 'PreferNoSchedule' && key !== CONTROL_PLANE_TAINT,
       ),

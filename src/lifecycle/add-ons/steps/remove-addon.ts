@@ -112,7 +112,8 @@ function keptCniFinding({ title }: AddonObservation): Finding {
 
 function leftoverAddonFinding({ name, title, size, handedOver }: AddonObservation, holdsNodes: boolean): Finding {
   const lookup = findFeature(name);
-  const order = lookup.kind === 'exact' ? ` ${lookup.definition.removal.join(' ')}` : '';
+  const { removal = [], stays = [] } = lookup.kind === 'exact' ? lookup.definition : {};
+  const order = [...removal, ...stays.map((text) => `After the removal, ${text}.`)].map((text) => ` ${text}`).join('');
   const others = handedOver.length === 0 ? '' : `; ${handedOver.length} more have other owners and are kept`;
   return {
     severity: holdsNodes ? 'warning' : 'notice',

@@ -2,7 +2,6 @@
  * Applies changed settings to a running node without a reboot, and waits until they are in effect. Never sends changes that need a reboot,
  * alter the network, or cannot apply to a running node.
  */
-import { IchorError } from '../../../base/errors.ts';
 import { noteManifestsDue } from '../../../kubernetes/due-manifests.ts';
 import { wantedForm } from '../../../observe/facts/config.ts';
 import { whyChangeMustWait, whyClusterNotReady } from '../../../observe/facts/holds.ts';
@@ -26,14 +25,10 @@ import type { Digest } from '../../../observe/machine-config/digest.ts';
 import { withKubeletMoved } from '../../../observe/machine-config/kubelet-form.ts';
 import { isImageOf, affectsTalosManifests } from '../../../observe/machine-config/kubernetes-images.ts';
 import { inWantedFormat } from '../../../observe/machine-config/mixed-format.ts';
+import { withRoutesWithdrawn } from '../../../observe/machine-config/tailscale-state.ts';
 import type { WantedConfig } from '../../../observe/machine-config/wanted-config.ts';
-import { whyNoTimeServer } from '../../../observe/probes/network-tests.ts';
 import type { NodeSpec } from '../../../spec/model.ts';
-import { readOne } from '../../../talos-api/resources/kind.ts';
-import { timeStatusKind } from '../../../talos-api/resources/time.ts';
 import { confirmingComponent } from '../../../talos/change-effects.ts';
-import { configValues } from '../../../talos/config-values.ts';
-import { effectiveConfig } from '../../../talos/effective/effective-config.ts';
 import { changeNode, renderedConfig, type OpenNode } from '../../core/step/change-node.ts';
 import { endRelease, moveVipAway } from '../move-vip.ts';
 import { readRunningConfig, sendConfig } from '../../core/step/send-config.ts';
@@ -63,9 +58,11 @@ import {
   type Judgement,
 } from '../../core/step/step-kind.ts';
 import type { ConfigChanges, NodeStep, Step, Texts } from '../../core/step/step.ts';
-import { requestManifestSyncConsent } from './sync-manifests.ts';
+import { mayChangeManifests, needsManifestSync } from './sync-manifests.ts';
 import type { LaggingComponent } from '../../../observe/facts/not-in-effect.ts';
 import { reservationObstacles } from '../kubelet-reservations.ts';
+import { upgradeAwaitedBy } from '../component-settings.ts';
+import { refuseSilentTimeServers } from '../time-servers.ts';
 import { splitRestarts } from '../split-restarts.ts';
 
 export type ChangeStep = NodeStep<
@@ -149,7 +146,7 @@ export function planConfigChanges(draft: Draft): void {
     const observed = nodeIn(observation, node.name);
     if (observed === undefined || draft.barred.has(node.name)) continue;
     if (whyChangeMustWait(cluster, observation, node.name) !== undefined) continue;
-    const differences = changesWithoutReboot(observed, () => requestManifestSyncConsent(draft)).filter(
+    const differences = changesWithoutReboot(observed, (one) => mayChangeManifests(draft, one)).filter(
       (difference) =>
         (whyUnhealthy === undefined ||
           mayRepair(observed, difference) ||
@@ -158,6 +155,7 @@ export function planConfigChanges(draft: Draft): void {
         !isRegistrationOnlyTaint(node.role, difference) &&
         !addsOnlyExistingKernelArgs(draft, observed, difference) &&
         endpoint?.holds(difference) !== true &&
+        upgradeAwaitedBy(draft, observed, difference) === undefined &&
         !isPlannedChange(draft, node.name, difference),
     );
     if (differences.length === 0) continue;
@@ -208,7 +206,8 @@ export function configChangeSketch(draft: Draft, change: PendingChange): Sketch<
       restarts,
       ...(differences.some((one) => confirmingComponent(one) === 'node') && { writesNode: true }),
       ...(unreported.length > 0 && { unreported: unreported.map(shownChange) }),
-      ...(node.role === 'controlplane' && differences.some(affectsTalosManifests) && { changesManifests: true }),
+      ...(node.role === 'controlplane' &&
+        differences.some((one) => needsManifestSync(draft, one)) && { changesManifests: true }),
       ...(differences.some((one) => isEndpointChange(one) || isIssuerChange(one)) && { changesEndpoint: true }),
       ...(differences.some((one) => mayRepair(observed, one)) && { mends: true }),
       ...(without.length > 0 && { without }),
@@ -233,13 +232,16 @@ function shownChange(difference: ConfigDifference): string {
 }
 
 /** The differences that need neither a reboot nor a network change. Changes to Talos' manifests are included only with consent. */
-function changesWithoutReboot(observed: NodeObservation, takesManifests: () => boolean): readonly ConfigDifference[] {
+function changesWithoutReboot(
+  observed: NodeObservation,
+  takesManifests: (one: ConfigDifference) => boolean,
+): readonly ConfigDifference[] {
   const config = valueOf(observed.facts.config);
   if (config === undefined || !acceptsConfigChanges(observed)) return [];
   return config.differences.filter(
     (difference) =>
       (isSendable(difference, config) && appliesWithoutReboot(difference)) ||
-      (affectsTalosManifests(difference) && takesManifests()),
+      (affectsTalosManifests(difference) && takesManifests(difference)),
   );
 }
 
@@ -382,12 +384,19 @@ async function run(step: ChangeStep, context: StepContext, node: OpenNode): Prom
   });
 }
 
+interface Sending {
+  readonly wanted: WantedConfig;
+  readonly restarts: readonly string[];
+  /** A further change, to values that the file does not have. */
+  readonly edit?: (config: string, talos: string) => string;
+}
+
 /** Runs the preflight checks, then sends the running config with the step's changes. */
 export async function sendPlannedChanges(
   step: Step,
   context: StepContext,
   node: OpenNode,
-  { wanted, restarts }: { readonly wanted: WantedConfig; readonly restarts: readonly string[] },
+  { wanted, restarts, edit = (same) => same }: Sending,
 ): Promise<void> {
   const restartsApi = restarts.includes('kube-apiserver');
   if (restartsApi) await endRelease(node, context);
@@ -395,27 +404,10 @@ export async function sendPlannedChanges(
   const talos = await readTalosVersion(node.session, node.options);
   await refuseIfStaged(node, { running, wanted, talos });
   const links = await readLinks(node.session, node.options);
-  const config = withPlannedChanges(running, step, { wanted, talos, digest: context.digest, links });
+  const config = edit(withPlannedChanges(running, step, { wanted, talos, digest: context.digest, links }), talos);
   if (config === running) return;
   await refuseSilentTimeServers(node, { running, config });
   await sendConfig(node, config, 'no-reboot', restartsApi ? () => moveVipAway(node, context) : undefined);
-}
-
-/** Refuses unreachable time servers: the node would stay in sync for now, but hang at its next boot. */
-async function refuseSilentTimeServers(
-  node: OpenNode,
-  { running, config }: Readonly<Record<'running' | 'config', string>>,
-): Promise<void> {
-  const [before = [], after = []] = [running, config].map(
-    (text) => effectiveConfig(configValues(text) ?? []).timeservers,
-  );
-  if (after.length === 0 || after.join() === before.join()) return;
-  if ((await readOne(node.session, timeStatusKind, undefined, node.options))?.isOff !== false) return;
-  const why = await whyNoTimeServer(node, after);
-  if (why === undefined) return;
-  throw new IchorError('failed', `${node.name} cannot reach any of its new time servers (${why})`, {
-    hint: 'Neither this node nor any later one was changed. Correct the time servers in the file, and run this again.',
-  });
 }
 
 interface PlannedChangesInput {
@@ -446,5 +438,5 @@ export function withPlannedChanges(
     ephemeral: wanted.ephemeral ?? [],
     takes: ({ place }) => places.has(digest(place)),
   });
-  return withKubeletMoved(changed, { running, wanted: target, talos });
+  return withRoutesWithdrawn(withKubeletMoved(changed, { running, wanted: target, talos }), running, talos);
 }

@@ -48,6 +48,7 @@ import {
 import type { ConfigChanges, NodeStep, Step, Texts } from '../../core/step/step.ts';
 import { completesControlPlane } from '../../core/step/later-rounds.ts';
 import { asWritten } from '../../../observe/machine-config/as-written.ts';
+import { missingFiles } from '../component-settings.ts';
 import { reservationObstacles } from '../kubelet-reservations.ts';
 
 type RebootStep = NodeStep<
@@ -80,7 +81,11 @@ export const rebootForConfig = defineStep<RebootStep>({
   },
 });
 
-export function planConfigReboots(draft: Draft): void {
+/** `lastTalos` has the nodes whose Talos version this run changes, in whatever stage. */
+export function planConfigReboots(
+  draft: Draft,
+  { lastTalos }: { readonly lastTalos?: ReadonlyMap<string, string> } = {},
+): void {
   const { cluster, observation } = draft.input;
   for (const node of cluster.nodes) {
     const observed = nodeIn(observation, node.name);
@@ -94,9 +99,50 @@ export function planConfigReboots(draft: Draft): void {
     const isRepair = differences.some((difference) => mayRepair(observed, difference));
     const shouldReboot = isRepair || (differences.length > 0 && whyClusterNotReady(cluster, observation) === undefined);
     const rebootsLater = differences.length > 0 && completesControlPlane(draft);
-    const isAllowed = (shouldReboot || rebootsLater) && requestRebootConsent(draft, node.name, differences);
+    if (!isRepair && waitsForUpgradeReboot(draft, observed, lastTalos)) continue;
+    const isAllowed =
+      (shouldReboot || rebootsLater) &&
+      (sharesReboot(draft, node.name, differences) || requestRebootConsent(draft, node.name, differences));
     if (shouldReboot && isAllowed) planNode(draft, { node, observed, differences, isRepair });
   }
+}
+
+/**
+ * True if the changes need no consent of their own, because the step reboots their node anyway and a person sees them in its plan. A saved plan
+ * must have shown them. A consent that was given all the same is still listed.
+ */
+export function mayShareReboot(
+  { input }: Draft,
+  { id, node }: Pick<Step, 'id' | 'node'>,
+  differences: readonly ConfigDifference[],
+): boolean {
+  const { isUnattended, reviewedSends, confirmed } = input;
+  if (confirmed?.has(`reboot:${node}`) === true) return false;
+  if (reviewedSends === undefined) return isUnattended !== true;
+  return differences.every(({ place = '' }) => reviewedSends.get(id)?.includes(place) === true);
+}
+
+/** A move or a rename that can take these changes along. New subnets of etcd need the wait of their own step. */
+function sharesReboot(draft: Draft, node: string, differences: readonly ConfigDifference[]): boolean {
+  const host = rebootingStepOf(draft.steps, node);
+  return host !== undefined && !differences.some(isEtcdSubnetChange) && mayShareReboot(draft, host, differences);
+}
+
+export function rebootingStepOf(steps: readonly Step[], node: string): Step | undefined {
+  return steps.find(
+    (step) => step.node === node && step.impact === 'reboot' && ['move-node', 'rename-node'].includes(step.kind),
+  );
+}
+
+/** True if a later stage of the run upgrades the node, and its reboot applies the changes. A file comes at once, since Kubernetes may read it. */
+export function waitsForUpgradeReboot(
+  draft: Draft,
+  observed: NodeObservation,
+  lastTalos: ReadonlyMap<string, string> | undefined,
+): boolean {
+  const { isUnattended, reviewedSends, confirmed } = draft.input;
+  if (lastTalos?.has(observed.node) !== true || isUnattended === true || reviewedSends !== undefined) return false;
+  return confirmed?.has(`reboot:${observed.node}`) !== true && missingFiles(draft, observed).length === 0;
 }
 
 export function requestRebootConsent(draft: Draft, node: string, differences: readonly ConfigDifference[]): boolean {

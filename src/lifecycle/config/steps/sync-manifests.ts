@@ -7,6 +7,10 @@ import { syncManifests as syncObjects, type ManifestStatus } from '../../../kube
 import { noteManifestsSynced } from '../../../kubernetes/due-manifests.ts';
 import { controlPlanes } from '../../../spec/model.ts';
 import { readBootstrapManifests } from '../../../observe/facts/bootstrap-manifests.ts';
+import type { ConfigDifference } from '../../../observe/machine-config/diff.ts';
+import { affectsTalosManifests } from '../../../observe/machine-config/kubernetes-images.ts';
+import { featureOfRemovedManifest } from '../../../observe/machine-config/removed-manifests.ts';
+import { SYNC_MANIFESTS } from '../../core/consent/consent.ts';
 import { openNode } from '../../core/step/change-node.ts';
 import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts';
 import { valueOf, type Observation } from '../../../observe/facts/observation.ts';
@@ -19,6 +23,35 @@ type SyncStep = ClusterStep<{ version: string; hasNoProxy?: true; hasNoDns?: tru
 export function requestManifestSyncConsent(draft: Draft): boolean {
   const loss = 'objects that Talos created are overwritten from its manifests';
   return requestConsent(draft, { action: 'sync', subject: 'manifests', loss, need: 'override' });
+}
+
+/** Whether a change of Talos' manifests may be sent. */
+export function mayChangeManifests(draft: Draft, difference: ConfigDifference): boolean {
+  const feature = removedFeatureOf(draft, difference);
+  if (feature === undefined) return requestManifestSyncConsent(draft);
+  const { observation, confirmed } = draft.input;
+  const addon = (observation.platform && valueOf(observation.platform))?.addons.find(({ name }) => name === feature);
+  // The removal of the add-on asks for the same consent.
+  if (addon !== undefined && addon.size > addon.handedOver.length)
+    return confirmed?.has(`remove:addon/${feature}`) === true;
+  const loss = `the manifest of ${feature}, which is no longer in the file, is removed from the configs`;
+  return requestConsent(draft, { action: 'remove', subject: `addon/${feature}`, loss, need: 'optional' });
+}
+
+/**
+ * The removed feature whose consent takes this manifest out of the config. That changes no object, so no sync follows. Undefined if
+ * `sync:manifests` decides: because it was given, or because a saved plan has not shown the change.
+ */
+export function removedFeatureOf({ input }: Draft, difference: ConfigDifference): string | undefined {
+  const { cluster, confirmed, reviewedSends } = input;
+  const feature = featureOfRemovedManifest(difference);
+  if (feature === undefined || confirmed?.has(SYNC_MANIFESTS) === true) return undefined;
+  const isShown = reviewedSends === undefined || [...reviewedSends.values()].flat().includes(difference.place ?? '');
+  return isShown && !cluster.features.some(({ name }) => name === feature) ? feature : undefined;
+}
+
+export function needsManifestSync(draft: Draft, difference: ConfigDifference): boolean {
+  return affectsTalosManifests(difference) && removedFeatureOf(draft, difference) === undefined;
 }
 
 export const syncManifests = defineStep<SyncStep>({

@@ -125,6 +125,11 @@ export function stepIdsOf({ steps, held = [] }: Plan): ReadonlySet<string> {
   return new Set([...steps, ...held.map(({ step }) => step)].map(({ id }) => id));
 }
 
+/** The digests of the settings that each step sends, by the step's id. */
+export function sendsOf({ steps, held = [] }: Plan): ReadonlyMap<string, readonly string[]> {
+  return new Map([...steps, ...held.map(({ step }) => step)].map((step) => [step.id, traitsOf(step).sends ?? []]));
+}
+
 /** The steps that prepare the next plan, and their dependencies. */
 export function preparingSteps(steps: readonly Step[]): readonly Step[] {
   const ids = steps.flatMap((step) => (traitsOf(step).preparesPlan ? [step.id, ...step.waitsFor] : []));

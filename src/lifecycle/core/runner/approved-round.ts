@@ -6,6 +6,7 @@ import { consentToken, type Consent } from '../consent/consent.ts';
 import { isFirstInstall } from '../consent/install-disks.ts';
 import { firstRefusal, type Violation } from '../plan/invariants.ts';
 import { whyPlanIsStale, withoutSteps, type Plan } from '../plan/plan.ts';
+import { openConsentTokens } from '../plan/open-consents.ts';
 import { refusalOf } from '../plan/refusal.ts';
 import { probePods } from '../precautions/probe-pods.ts';
 import { traitsOf, kindOf } from '../step/step-kind.ts';
@@ -168,7 +169,12 @@ async function admit(session: Session, reading: Reading, isRepeated: boolean): P
     throw new IchorError('refused', refusal.message, optional('hint', refusal.hint));
   }
   if (approval === undefined) refuseStaleSavedPlan(session, plan);
-  if (plan.steps.length === 0) return [];
+  if (plan.steps.length === 0) {
+    // Only the plan says which change waits for which consent. A person who was asked has seen it.
+    const isUnseen = approval === undefined && session.promptedConsents.size === 0;
+    if (isUnseen && openConsentTokens(plan).length > 0) request.onPlan?.(plan, note, input.observation);
+    return [];
+  }
   const { unapproved, undoing } = approval?.excessOf(reading) ?? { unapproved: plan.steps, undoing: [] };
   const isBound = approval !== undefined && request.expected !== undefined;
   if (undoing.length > 0 && (isBound || request.approve === undefined))

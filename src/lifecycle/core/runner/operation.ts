@@ -126,6 +126,7 @@ export interface RunDeps extends Pick<
   readonly redactPlan?: (plan: Plan) => Plan;
   readonly hasNewSecrets?: boolean | undefined;
   readonly reviewedSteps?: PlanInput['reviewedSteps'];
+  readonly reviewedSends?: PlanInput['reviewedSends'];
   /** The cluster's backups, newest first. */
   readonly listBackups?: ((signal: AbortSignal) => Promise<readonly ListedBackup[]>) | undefined;
   /** Set by `--prune`: also removes node settings that were never in the cluster file. */

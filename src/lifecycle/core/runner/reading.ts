@@ -2,6 +2,7 @@
 import { addonNames } from '../../../addons/index.ts';
 import { IchorError } from '../../../base/errors.ts';
 import { shellWord } from '../../../base/shell-word.ts';
+import { FEATURES } from '../../../catalog/features/features.ts';
 import { factoryHost } from '../../../images/node-image.ts';
 import { STORAGE_GATES } from '../../../kubernetes/gates/storage.ts';
 import type { MachineSpec } from '../../../observe/facts/machine-spec.ts';
@@ -135,6 +136,8 @@ async function readPlanInput(deps: RunDeps, operation: Operation, signal: AbortS
     confirmed: consents.words,
     hasNewSecrets: deps.hasNewSecrets,
     reviewedSteps: deps.reviewedSteps,
+    reviewedSends: deps.reviewedSends,
+    isUnattended: operation.isUnattended,
   };
   return operation.completeInput?.(deps, input, signal) ?? input;
 }
@@ -203,7 +206,7 @@ function subjectsOf({ cluster, observation }: PlanInput): Subjects {
   return {
     cluster: cluster.name,
     machines: [...cluster.nodes, ...unlistedMachines(cluster, observation)].map(({ name }) => name),
-    addons: [...addonNames(cluster), ...installed.map(({ name }) => name)],
+    addons: [...addonNames(cluster), ...[...installed, ...FEATURES].map(({ name }) => name)],
     gates: [...STORAGE_GATES, ...(cluster.gates ?? [])].map(({ name }) => name).concat(VERSION_CONTROLLERS),
     factories: cluster.nodes.map(factoryHost),
   };

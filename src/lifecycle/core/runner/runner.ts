@@ -7,7 +7,7 @@ import { optional } from '../../../base/record.ts';
 import { sleep } from '../../../base/system.ts';
 import type { SavedFile, VipDrill } from '../step/step-context.ts';
 import { runSteps, type StepOutcome } from '../engine/engine.ts';
-import { preparingSteps, stepIdsOf } from '../plan/plan.ts';
+import { preparingSteps, sendsOf, stepIdsOf } from '../plan/plan.ts';
 import { fleetOf } from '../step/draft.ts';
 import { traitsOf } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
@@ -49,6 +49,7 @@ export async function runOperation(
     parts: {
       ...deps,
       reviewedSteps,
+      reviewedSends: request.expected && sendsOf(request.expected),
       tools: { ...deps.tools, noteSaved, onVipMoved, probes, snapshot: operation.snapshot },
     },
     operation,

@@ -129,7 +129,7 @@ export function factDigests(
 /** Leaves out the fields that earlier releases did not observe, so that their saved plans stay valid. */
 function digestedValue({ facts }: NodeObservation, name: FactName): unknown {
   if (name === 'config' && facts.config.kind === 'read') {
-    const { heldBackBy: _, firewall: __, ...earlier } = facts.config.value;
+    const { heldBackBy: _, firewall: __, tailscale: ____, leftObjects: _____, ...earlier } = facts.config.value;
     const { differences, unwantedStored, wantedStored } = earlier;
     const summaries = (all: readonly ConfigDifference[] | undefined) => all?.map(({ content: ___, ...one }) => one);
     return {
@@ -173,6 +173,10 @@ export interface PlanInput {
   readonly hasNewSecrets?: boolean | undefined;
   /** The step ids of the saved plan that this run applies. */
   readonly reviewedSteps?: ReadonlySet<string> | undefined;
+  /** The digests of the settings that each step of that plan sends. */
+  readonly reviewedSends?: ReadonlyMap<string, readonly string[]> | undefined;
+  /** Nobody reviews this plan. */
+  readonly isUnattended?: boolean | undefined;
   /** What rendering the bootstrap chain has shown. Only operations that apply the file render it. */
   readonly chainFindings?: readonly Finding[] | undefined;
   /** The charts of the chain that the plan may install. */

@@ -79,6 +79,8 @@ export interface Traits {
   readonly covers?: Texts;
   /** The claims and folders whose data the step unmounts or hides, so that it never runs unattended. */
   readonly takesFrom?: Texts | undefined;
+  /** The changes that belong to the step and wait for a consent, so that it never runs unattended. */
+  readonly waitsWith?: Texts | undefined;
   /** The step sends its config after the node's other steps, since it may wait for them. */
   readonly sendsLast?: boolean;
   /** The step erases EPHEMERAL, although it does not list what it `wipes`. */

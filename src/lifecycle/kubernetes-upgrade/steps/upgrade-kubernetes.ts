@@ -11,6 +11,7 @@ import {
   withImage,
   type ImageComponent,
 } from '../../../observe/machine-config/kubernetes-images.ts';
+import { withComponentImage, withoutRefused } from '../../../observe/machine-config/edit-components.ts';
 import { sendPlannedChanges } from '../../config/index.ts';
 import { changeNode, renderedConfig, type OpenNode } from '../../core/step/change-node.ts';
 import { NO_OUTCOME, type Outcome } from '../../core/step/outcome.ts';
@@ -22,6 +23,7 @@ import {
   due,
   GO,
   pending,
+  sends,
   wait,
   type Admission,
   type Judgement,
@@ -41,6 +43,10 @@ type ComponentStep = NodeStep<{
   otherParts?: readonly ImageComponent[];
   otherImages?: Texts;
   places: Texts;
+  /** The settings that change together with the images. */
+  changes?: Texts;
+  /** The arguments that lose what this version refuses, as `COMPONENT ARGUMENT`. The file's values come with the file's version. */
+  drops?: Texts;
   /** The config has the image, but the component does not report it yet. */
   isStarting?: true;
   /** A new kubelet may restart the static pods of its node. */
@@ -54,7 +60,8 @@ export const upgradeKubernetes = defineStep<ComponentStep>({
   readsOfOthers: ['kubernetesParts'],
   readsKubernetes: true,
   deadlineMs: 15 * 60_000,
-  settles: ({ args }, difference) => partsOf(args).some((part) => isImageOf(part, difference)),
+  settles: (step, difference) =>
+    sends(step, difference) || partsOf(step.args).some((part) => isImageOf(part, difference)),
   sendsConfig: 'other',
   traits: ({ args }) => ({
     upgrades: 'kubernetes',
@@ -72,8 +79,10 @@ export const upgradeKubernetes = defineStep<ComponentStep>({
     const names = runningParts(args).join(', ');
     if (names === '') return `set kube-proxy ${version} in the config of ${node}`;
     if (args.isStarting === true) return `wait for ${names} ${version} on ${node}`;
+    const settings = settingsOf(args).join(', ');
+    const along = settings === '' ? '' : `: ${settings}`;
     if (from === version) return `run ${names} on ${node} from ${imagesText(args)}`;
-    return `${verbOf(args)} ${names} on ${node} from ${from} to ${version}`;
+    return `${verbOf(args)} ${names} on ${node} from ${from} to ${version}${along}`;
   },
   obstacles: (step, context) => (step.args.isStarting === true ? [] : obstacles(step, context)),
   judge,
@@ -209,7 +218,26 @@ async function run(step: ComponentStep, context: StepContext, node: OpenNode): P
   let wanted = renderedConfig(context, node.name);
   const lastImages = kubernetesImages(wanted.config);
   for (const { part, image } of targetsOf(step.args)) wanted = withImage(wanted, lastImages.get(part) ?? image, image);
-  await sendPlannedChanges(step, context, node, { wanted, restarts: restartedWith(step.args) });
+  const edit = (config: string, talos: string): string => completed(config, step.args, talos);
+  await sendPlannedChanges(step, context, node, { wanted, restarts: restartedWith(step.args), edit });
+}
+
+/** Makes the changes that are no difference from the file: it drops refused arguments, and sets the image of a component that changes its form. */
+function completed(config: string, args: Arguments, talos: string): string {
+  let edited = config;
+  for (const { part, image, version } of targetsOf(args)) {
+    const present = kubernetesImages(edited).get(part) ?? image;
+    if (present !== image) edited = withComponentImage(edited, part, image, talos);
+    const names = (args.drops ?? []).flatMap((drop) =>
+      drop.startsWith(`${part} `) ? drop.slice(part.length + 1) : [],
+    );
+    if (names.length > 0) edited = withoutRefused(edited, { component: part, names, version, talos });
+  }
+  return edited;
+}
+
+function settingsOf({ changes = [], drops = [], version }: Arguments): Texts {
+  return [...changes, ...drops.map((drop) => `remove what ${version} refuses from ${drop}`)];
 }
 
 /** Finds a component of the step that would be ahead of an API server. Kubernetes' skew policy counts only minors. */
@@ -241,6 +269,7 @@ function outcome({ args }: ComponentStep): Outcome {
     change: 'upgrade',
     goal: `${verbOf(args)} Kubernetes ${from} -> ${version}`,
     does: [...subjects].map((subject) => `${verbOf(args)} ${subject}`),
+    settings: settingsOf(args),
   };
 }
 

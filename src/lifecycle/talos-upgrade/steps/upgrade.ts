@@ -13,19 +13,18 @@ import { installerState } from '../../../observe/facts/installer.ts';
 import { readTalosVersion } from '../../../observe/facts/machine.ts';
 import { readyWait, isBootStuck } from '../../../observe/facts/node-state.ts';
 import { nodeIn, valueOf, type NodeObservation, type Observation } from '../../../observe/facts/observation.ts';
-import { withImageNeeds } from '../../../observe/machine-config/image-needs.ts';
 import { isTalosError } from '../../../talos-api/errors.ts';
 import { configValues, isEmpty } from '../../../talos/config-values.ts';
 import { valueAt } from '../../../talos/effective/accessors.ts';
 import { nodeImageDrift, type NodeImageDrift, needText } from '../../config/index.ts';
 import { admitWithVoters } from '../../core/step/admit-voters.ts';
-import { specOf, changeNode, renderedConfig, type OpenNode } from '../../core/step/change-node.ts';
+import { specOf, changeNode, type OpenNode } from '../../core/step/change-node.ts';
 import { followSequence } from '../../core/step/follow-sequence.ts';
 import { checkNodeHealthy, BOOT_MENU, cameUpWithoutConfig, type RecoveryArguments } from '../../core/step/node-back.ts';
 import { rebootModeOf, sendPower } from '../../core/step/node-power.ts';
 import type { Outcome } from '../../core/step/outcome.ts';
 import { pullImage } from '../../core/step/pull-image.ts';
-import { readRunningConfig, applyOrStageConfig } from '../../core/step/send-config.ts';
+import { readRunningConfig } from '../../core/step/send-config.ts';
 import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts';
 import {
   defineStep,
@@ -47,7 +46,7 @@ import { INSTALLER_STORE, isInstalledForNextBoot, otherImageObstacles, runInstal
 import { isCustomInstaller } from '../../../images/same-installer.ts';
 import { bypassedDefault, nextBootText } from '../../../observe/facts/boot-entries.ts';
 import { recordGrubFallback } from '../grub-default.ts';
-import { sendInstallerSettings, storeForNextBoot, type UpgradeConfig } from '../upgrade-config.ts';
+import { sendDuringBoot, sendInstallerSettings, storeForNextBoot, type UpgradeConfig } from '../upgrade-config.ts';
 import { refuseBypassedDefault } from '../last-good-image.ts';
 import { stageInstaller } from './name-installer.ts';
 import { isInstallerImageChange } from '../../../observe/machine-config/inert-differences.ts';
@@ -73,6 +72,8 @@ export type UpgradeStep = NodeStep<
       needs: Texts;
       /** Config documents that only the new Talos knows. They are sent during its first boot, which waits for them. */
       afterBoot?: Texts;
+      /** Changes that belong to this image and wait for a consent. An unattended run leaves the image with them. */
+      waitsWith?: Texts;
       /** An earlier run has brought another control plane to this version. */
       isResumed?: true;
       /** An earlier run has installed the image, and the node has not booted it yet. */
@@ -124,6 +125,7 @@ export const upgrade = defineStep<UpgradeStep>({
     // Not etcd: its repair needs a reboot, which has to wait for Talos' fallback.
     needsComponents: ['kubelet'],
     sends: args.places,
+    waitsWith: args.waitsWith,
     followsBoot: args.isAfterBoot === true,
     isOfStage: true,
     needsBackup: args.role !== 'controlplane' || args.isAfterBoot ? undefined : args.isResumed ? 'resumed' : 'routine',
@@ -223,7 +225,11 @@ function isUp({ args }: UpgradeStep, node: NodeObservation): boolean {
 
 function waitsForDocuments(step: UpgradeStep, node: NodeObservation): boolean {
   const isBooting = valueOf(node.facts.stage)?.stage === 'booting';
-  return step.args.afterBoot !== undefined && isBooting && driftFromTargetImage(step, node).kind === 'same';
+  return (
+    (step.args.afterBoot ?? step.args.latePlaces) !== undefined &&
+    isBooting &&
+    driftFromTargetImage(step, node).kind === 'same'
+  );
 }
 
 /** Checks that a node which runs the desired image has recovered. */
@@ -355,7 +361,7 @@ function runsText(node: NodeObservation): string {
  */
 async function run(step: UpgradeStep, context: StepContext, node: OpenNode): Promise<ActionOutcome | void> {
   const seen = nodeIn(context.observation, node.name);
-  if (seen !== undefined && waitsForDocuments(step, seen)) return sendAfterBoot(step, context, node);
+  if (seen !== undefined && waitsForDocuments(step, seen)) return sendDuringBoot(step, node, context);
   if (seen !== undefined) refuseBypassedDefault(seen);
   const installer = step.args.installer;
   await assertBootable(specOf(context, node.name), node, installer);
@@ -387,12 +393,6 @@ async function run(step: UpgradeStep, context: StepContext, node: OpenNode): Pro
     : withInstallerRecorded(context, node.name, toInstallerRecord(step, context), () =>
         sendPower(node, context, { kind: 'reboot' }),
       );
-}
-
-async function sendAfterBoot(step: UpgradeStep, context: StepContext, node: OpenNode): Promise<void> {
-  const running = await readRunningConfig(node);
-  const config = withImageNeeds(running, renderedConfig(context, node.name), step.args.talos);
-  if (config !== running) await applyOrStageConfig(node, config);
 }
 
 /**

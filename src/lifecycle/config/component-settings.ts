@@ -1,0 +1,119 @@
+/**
+ * The settings of a Kubernetes component that change together with its image. The file's values are written for the file's version, and the
+ * running version may refuse them.
+ */
+import { imageVersion } from '../../catalog/kubernetes-upgrade.ts';
+import { isBootStuck } from '../../observe/facts/node-state.ts';
+import { laggingComponents } from '../../observe/facts/not-in-effect.ts';
+import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
+import { isWithinPath, withContentShown, type ConfigDifference } from '../../observe/machine-config/diff.ts';
+import { isIssuerChange } from '../../observe/facts/new-endpoint.ts';
+import {
+  changesForm,
+  componentConfiguredBy,
+  filesReadBy,
+  isImageOf,
+  kubernetesImages,
+  type ImageComponent,
+} from '../../observe/machine-config/kubernetes-images.ts';
+import { configOf, type Draft } from '../core/step/draft.ts';
+import { isRegistrationOnlyTaint, isSendable } from './config-differences.ts';
+
+/** The component whose upgrade makes this change. Undefined for a change that waits for none. */
+export function upgradeAwaitedBy(
+  draft: Draft,
+  observed: NodeObservation,
+  difference: ConfigDifference,
+): ImageComponent | undefined {
+  const config = valueOf(observed.facts.config);
+  if (config === undefined || !isSendable(difference, config)) return undefined;
+  const component =
+    componentConfiguredBy(difference, config.differences) ?? readerOfFile(difference, config.differences);
+  if (component === undefined || !changesVersion(draft, observed, component) || isDown(observed, component))
+    return undefined;
+  // These changes have an order of their own, and every version accepts them.
+  if (isIssuerChange(difference) || isRegistrationOnlyTaint('controlplane', difference)) return undefined;
+  return isReviewedEarlier(draft, observed.node, difference) ? undefined : component;
+}
+
+export function settingsWithImage(
+  draft: Draft,
+  observed: NodeObservation,
+  component: ImageComponent,
+): readonly ConfigDifference[] {
+  return (valueOf(observed.facts.config)?.differences ?? []).filter(
+    (difference) => upgradeAwaitedBy(draft, observed, difference) === component,
+  );
+}
+
+function changesVersion(draft: Draft, observed: NodeObservation, component: ImageComponent): boolean {
+  const { config, kubernetesParts } = observed.facts;
+  const differences = valueOf(config)?.differences ?? [];
+  if (!differences.some((one) => isImageOf(component, one)) && !changesForm(component, differences)) return false;
+  if (kubernetesParts.kind === 'unread') return true;
+  // A worker's config may have the settings of components that it does not run.
+  const runs = versionOf(observed, component);
+  const wants = imageVersion(kubernetesImages(configOf(draft, observed.node)).get(component) ?? '');
+  return runs !== undefined && wants !== undefined && runs !== wants;
+}
+
+function versionOf({ facts }: NodeObservation, component: ImageComponent): string | undefined {
+  return imageVersion(valueOf(facts.kubernetesParts)?.find(({ name }) => name === component)?.wantedImage ?? '');
+}
+
+/**
+ * A change may repair a component that is down. The controller manager and the scheduler also exit while their API server is away or has just
+ * been upgraded, which is no fault of their settings.
+ */
+function isDown(observed: NodeObservation, component: ImageComponent): boolean {
+  const failing = laggingComponents(observed).map(({ part }) => part);
+  if (component === 'kube-apiserver') return failing.includes(component);
+  if (component !== 'kubelet')
+    return (
+      failing.includes(component) &&
+      !failing.includes('kube-apiserver') &&
+      versionOf(observed, component) === versionOf(observed, 'kube-apiserver')
+    );
+  const service = valueOf(observed.facts.services)?.find(({ id }) => id === 'kubelet');
+  const isBooting = valueOf(observed.facts.stage)?.stage === 'booting' && !isBootStuck(observed);
+  return failing.includes(component) || (service !== undefined && service.health !== 'healthy' && !isBooting);
+}
+
+/** The component that reads a file which changes or goes, if one of its own changes names that file. A new file harms nothing, so it comes first. */
+function readerOfFile(
+  { document, path, change }: ConfigDifference,
+  all: readonly ConfigDifference[],
+): ImageComponent | undefined {
+  if (!document.startsWith('EtcFileConfig/') || (change === 'added' && path === '')) return undefined;
+  const name = document.slice(document.lastIndexOf('/') + 1);
+  return all.flatMap((one) => (mentions(one, name) ? (componentConfiguredBy(one, all) ?? []) : []))[0];
+}
+
+function mentions(difference: ConfigDifference, name: string): boolean {
+  const { from = '', to = '' } = withContentShown(difference);
+  return `${from} ${to}`.includes(`/${name}`);
+}
+
+/**
+ * The new or changed entries of `machine.files` that a component may read once it has its new settings. Talos writes them only at a boot, and
+ * the component would not start without them.
+ */
+export function missingFiles(draft: Draft, observed: NodeObservation): readonly ConfigDifference[] {
+  const config = valueOf(observed.facts.config);
+  const changes = (config?.differences ?? []).filter(
+    ({ document, path, change }) =>
+      document === 'v1alpha1' && change !== 'removed' && isWithinPath(path, 'machine.files'),
+  );
+  if (config === undefined || changes.length === 0) return [];
+  const components = new Set(config.differences.flatMap((one) => upgradeAwaitedBy(draft, observed, one) ?? []));
+  const read = [...components].flatMap((component) => filesReadBy(configOf(draft, observed.node), component));
+  return changes.filter(({ path }) => {
+    const index = /^machine\.files\[(\d+)\]/.exec(path)?.[1];
+    return index === undefined ? read.length > 0 : read.includes(Number(index));
+  });
+}
+
+/** A saved plan of an earlier release runs as it was reviewed. */
+function isReviewedEarlier({ input }: Draft, node: string, { place = '' }: ConfigDifference): boolean {
+  return input.reviewedSends?.get(`change-config/${node}`)?.includes(place) === true;
+}

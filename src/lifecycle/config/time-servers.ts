@@ -1,0 +1,25 @@
+/** Tests new time servers before a node gets them. */
+import { IchorError } from '../../base/errors.ts';
+import { whyNoTimeServer } from '../../observe/probes/network-tests.ts';
+import { readOne } from '../../talos-api/resources/kind.ts';
+import { timeStatusKind } from '../../talos-api/resources/time.ts';
+import { configValues } from '../../talos/config-values.ts';
+import { effectiveConfig } from '../../talos/effective/effective-config.ts';
+import type { OpenNode } from '../core/step/change-node.ts';
+
+/** Refuses unreachable time servers: the node would stay in sync for now, but hang at its next boot. */
+export async function refuseSilentTimeServers(
+  node: OpenNode,
+  { running, config }: Readonly<Record<'running' | 'config', string>>,
+): Promise<void> {
+  const [before = [], after = []] = [running, config].map(
+    (text) => effectiveConfig(configValues(text) ?? []).timeservers,
+  );
+  if (after.length === 0 || after.join() === before.join()) return;
+  if ((await readOne(node.session, timeStatusKind, undefined, node.options))?.isOff !== false) return;
+  const why = await whyNoTimeServer(node, after);
+  if (why === undefined) return;
+  throw new IchorError('failed', `${node.name} cannot reach any of its new time servers (${why})`, {
+    hint: 'Neither this node nor any later one was changed. Correct the time servers in the file, and run this again.',
+  });
+}

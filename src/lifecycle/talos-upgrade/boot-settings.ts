@@ -1,0 +1,93 @@
+/** Chooses the config changes that an upgrade stages, so that they take effect with the first boot of its image. */
+import { isAtLeastMinor } from '../../catalog/version.ts';
+import type { ImageDrift } from '../../images/drift.ts';
+import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
+import { isWithinPath, type ConfigDifference } from '../../observe/machine-config/diff.ts';
+import { changesWithReboot, isSendable, mayShareReboot, requestRebootConsent } from '../config/index.ts';
+import type { Draft } from '../core/step/draft.ts';
+import { acceptsConfigChanges } from '../core/step/repairs.ts';
+
+export interface BootSettings {
+  /** The changes that the upgrade makes. */
+  readonly changes: readonly ConfigDifference[];
+  /** The changes without which the boot may not finish. A saved plan of an earlier release may have another step for them. */
+  readonly needed: readonly ConfigDifference[];
+  /** Those of `needed` that only the new Talos takes. They are sent during its first boot, which waits for them. */
+  readonly late: readonly ConfigDifference[];
+  /** The changes that belong to the image, and that wait for a consent. */
+  readonly held: readonly ConfigDifference[];
+}
+
+export function bootSettings(
+  draft: Draft,
+  observed: NodeObservation,
+  { added, removed }: Pick<ImageDrift['extensions'], 'added' | 'removed'>,
+): BootSettings {
+  const config = valueOf(observed.facts.config);
+  if (config === undefined || !acceptsConfigChanges(observed)) return { changes: [], needed: [], late: [], held: [] };
+  const changesExtensions = added.length + removed.length > 0;
+  const needed = config.differences.filter(
+    (one) =>
+      isSendable(one, config) &&
+      one.effect?.kind !== 'reboot' &&
+      (isAwaitedAtBoot(one) || (changesExtensions && configuresExtensions(one))),
+  );
+  const due = changesWithReboot(observed);
+  const isShared = takesRebootChanges(draft, observed);
+  return {
+    changes: [...withoutReviewedElsewhere(draft, observed.node, needed), ...(isShared ? due : [])],
+    needed: [...needed, ...(isShared && changesExtensions ? due.filter(configuresExtensions) : [])],
+    late: canStage(observed) ? [] : needed,
+    held: isShared || !changesExtensions ? [] : due.filter(configuresExtensions),
+  };
+}
+
+/** True if the node has settings that need a reboot, and its upgrade may apply them. */
+export function takesRebootChanges(draft: Draft, observed: NodeObservation): boolean {
+  const due = changesWithReboot(observed);
+  if (due.length === 0) return false;
+  const isFree =
+    canStage(observed) && mayShareReboot(draft, { id: `upgrade/${observed.node}`, node: observed.node }, due);
+  return isFree || requestRebootConsent(draft, observed.node, due);
+}
+
+/** False if the next change rewrites the config in documents that the running Talos does not know. */
+function canStage({ facts }: NodeObservation): boolean {
+  return valueOf(facts.config)?.isRewritten !== true || isAtLeastMinor(valueOf(facts.talos) ?? '1.14', '1.14');
+}
+
+/** An extension's service waits for its document, or for a device of its modules. Talos does not finish booting until the service runs. */
+function isAwaitedAtBoot(difference: ConfigDifference): boolean {
+  const { path, change } = difference;
+  // The old image needs what is removed, if the node falls back to it.
+  if (change === 'removed' && path === '') return false;
+  return isAt(difference, ['ExtensionServiceConfig', 'KernelModuleConfig'], ['machine.kernel.modules']);
+}
+
+/** The settings that may name a runtime, a program or a device of an extension. containerd does not start with a default runtime that is gone. */
+function configuresExtensions(difference: ConfigDifference): boolean {
+  return isAt(
+    difference,
+    ['CRICustomizationConfig', 'CRIBaseRuntimeSpecConfig', 'UdevRulesConfig', 'KernelModuleConfig'],
+    ['machine.files', 'machine.baseRuntimeSpecOverrides', 'machine.udev', 'machine.kernel.modules'],
+  );
+}
+
+function isAt({ document, path }: ConfigDifference, kinds: readonly string[], fields: readonly string[]): boolean {
+  const [kind = ''] = document.split('/', 1);
+  return kind === 'v1alpha1' ? fields.some((field) => isWithinPath(path, field)) : kinds.includes(kind);
+}
+
+/** A saved plan keeps its steps. One that has nothing else to send then finds its changes in effect. */
+function withoutReviewedElsewhere(
+  { input }: Draft,
+  node: string,
+  needed: readonly ConfigDifference[],
+): readonly ConfigDifference[] {
+  const kept = [...(input.reviewedSends ?? [])].flatMap(([id, places]) => {
+    const [kind, own] = id.split('/');
+    const isEmptied = places.every((place) => needed.some((one) => one.place === place));
+    return kind !== 'upgrade' && own === node && isEmptied ? places : [];
+  });
+  return needed.filter(({ place = '' }) => !kept.includes(place));
+}

@@ -1,0 +1,40 @@
+/** The objects of inline manifests that leave a config. Neither Talos nor Ichor deletes them. */
+import type { ConfigDifference } from './diff.ts';
+import { fieldsOf, optional, textField } from '../../base/record.ts';
+import { findFeature } from '../../catalog/features/features.ts';
+import { isInlineManifestChange, objectsIn } from './inert-differences.ts';
+
+export interface LeftObject {
+  /** `runtimeclass.node.k8s.io/kata`, as kubectl takes it. */
+  readonly name: string;
+  readonly namespace?: string;
+}
+
+/** Undefined if there are none, or if a manifest cannot be parsed. */
+export function leftObjects(running: string, wanted: string): readonly LeftObject[] | undefined {
+  const [present, kept] = [objectsIn(running), objectsIn(wanted)];
+  const left = [...(present ?? [])].flatMap(([key, object]): LeftObject[] => {
+    if (kept?.has(key) !== false) return [];
+    const metadata = fieldsOf(object['metadata']);
+    const group = /^(.+)\//.exec(textField(object, 'apiVersion') ?? '')?.[1];
+    const [kind, name, namespace] = [
+      textField(object, 'kind'),
+      textField(metadata, 'name'),
+      textField(metadata, 'namespace'),
+    ];
+    if (kind === undefined || name === undefined) return [];
+    return [
+      { name: `${[kind.toLowerCase(), group ?? []].flat().join('.')}/${name}`, ...optional('namespace', namespace) },
+    ];
+  });
+  return left.length === 0 ? undefined : left;
+}
+
+/** The feature whose whole manifest the difference removes. */
+export function featureOfRemovedManifest(difference: ConfigDifference): string | undefined {
+  const { document, path, change, from = '' } = difference;
+  if (change !== 'removed' || !isInlineManifestChange(difference)) return undefined;
+  const name = document === 'v1alpha1' ? from : path === '' ? document.slice(document.indexOf('/') + 1) : '';
+  const feature = /^feature-([\w-]+)$/.exec(name)?.[1];
+  return feature !== undefined && findFeature(feature).kind === 'exact' ? feature : undefined;
+}
