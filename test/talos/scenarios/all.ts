@@ -36,6 +36,8 @@ import { storageReboots } from './storage-reboots.ts';
 import { abandonedRotation, outdatedBundle } from './two-checkouts.ts';
 import { kubernetesUpgrade, rewrite } from './upgrades.ts';
 import { vmInstall, vmDestroy, vmNetboot, vmRebuild } from './vm-installs.ts';
+import { vmExtensionConfig } from './vm-extension-config.ts';
+import { kubernetesArguments } from './kubernetes-arguments.ts';
 import { vmClaims } from './vm-claims.ts';
 import { vmNetbootApart } from './vm-netboot-apart.ts';
 import { vmConfigReboot, vmExtension, vmFailingInstaller, vmRollback, vmUpgrade } from './vm-upgrades.ts';
@@ -132,6 +134,7 @@ export const SCENARIOS: readonly Scenario[] = [
   clearNoSpace,
   refusedApiServerArgument,
   rewrite,
+  kubernetesArguments,
 
   fluxBringUp,
   flannel,
@@ -150,6 +153,7 @@ export const SCENARIOS: readonly Scenario[] = [
   vmExtension,
   vmRollback,
   vmFailingInstaller,
+  vmExtensionConfig,
   // Needs a blank data disk.
   vmVolumeEdits,
   vmClaims,

@@ -61,6 +61,14 @@ const GUEST_AGENT = {
   restart: 'always',
 };
 
+/** Like the real service it waits for its ExtensionServiceConfig, and the boot waits with it. Its program only sleeps. */
+const TUNNEL = {
+  name: 'cloudflared',
+  container: { entrypoint: '/sleep', args: ['2147483647'] },
+  depends: [{ configuration: true }],
+  restart: 'always',
+};
+
 /** Makes the files in the cluster's folder, once, and gives their paths. */
 export async function bootFiles(talos: TalosVersion, schematic: Schematic, isSigned = false): Promise<BootFiles> {
   const init = await buildReal(`init-${talos}`);
@@ -135,7 +143,7 @@ exec /talos-init`;
   });
 }
 
-/** Each extension has its name and no programs. As in the factory's images, the last layer carries the schematic. */
+/** Each extension has its name, and at most a stand-in for its service. As in the factory's images, the last layer carries the schematic. */
 function writeExtensions(tree: string, schematic: Schematic): void {
   const { id, canonical } = schematicId(schematic);
   const names = schematic.customization?.systemExtensions?.officialExtensions ?? [];
@@ -155,6 +163,11 @@ function writeExtensions(tree: string, schematic: Schematic): void {
     writeFiles(tree, { 'layer/usr/local': 'folder' });
     if (metadata.name === GUEST_AGENT.name)
       writeFiles(tree, { 'layer/usr/local/etc/containers/agent.yaml': { text: stringify(GUEST_AGENT) } });
+    if (metadata.name === TUNNEL.name)
+      writeFiles(tree, {
+        'layer/usr/local/etc/containers/cloudflared.yaml': { text: stringify(TUNNEL) },
+        'layer/usr/local/lib/containers/cloudflared/sleep': { copy: join(linuxFiles().system, 'usr/bin/busybox') },
+      });
     squash(join(tree, 'layer'), join(tree, image));
   }
   writeFiles(tree, { 'extensions.yaml': { text: stringify({ layers }) } });
