@@ -1,5 +1,9 @@
 /** A Kubernetes upgrade over the simulated Talos and Kubernetes APIs: its order, what stops it, and that any run continues the one before. */
 import { expect, test } from 'vitest';
+import { converge } from '../../src/lifecycle/apply/index.ts';
+import { planCluster } from '../../src/lifecycle/apply/planner.ts';
+import type { Plan } from '../../src/lifecycle/core/plan/plan.ts';
+import type { PlanInput } from '../../src/lifecycle/core/step/draft.ts';
 import { activeText, operatorWorld, valueAt, type OperatorWorld, type WorldOptions } from '../support/example-world.ts';
 
 interface Wish {
@@ -210,7 +214,7 @@ test('what the new version does not know is named with its node, and nothing is 
   expect(stepsOf(after, 'step-started')).toEqual([]);
 });
 
-test('an API that the new version has not is named: in the arguments, with objects that are lost, and with their writer where they stay', async () => {
+test('an API that the new version has not is named: with objects that are lost, and with their writer where they stay', async () => {
   const patch = '{ cluster: { apiServer: { extraArgs: { runtime-config: storagemigration.k8s.io/v1alpha1=true } } } }';
   const before = await world({ kubernetes: 'v1.34.1', patch });
   await before.apply();
@@ -226,7 +230,8 @@ test('an API that the new version has not is named: in the arguments, with objec
   });
   const { plan } = await after.plan();
 
-  expect(JSON.stringify(first.plan.findings)).toContain('with storagemigration.k8s.io/v1alpha1 in runtime-config');
+  // The argument has left the file, so it goes with the upgrade.
+  expect(JSON.stringify(first.plan.findings)).not.toContain('in runtime-config');
   expect(refused.exit).toBe(4);
   expect(refused.message).toContain('storageversionmigrations.storagemigration.k8s.io/v1alpha1 any more');
   expect(plan.steps).not.toEqual([]);
@@ -286,15 +291,23 @@ test('an object that GitOps owns, or whose field somebody has changed, stays as 
   expect(await imageOf(after, 'kube-proxy')).toBe('registry.k8s.io/kube-proxy:v1.35.4');
 });
 
-test('a plan that takes away what blocks the upgrade says that the upgrade follows', async () => {
+test('an argument that would block the upgrade goes with it, or first in a saved plan of an earlier release', async () => {
   const patch = '{ machine: { kubelet: { extraArgs: { pod-infra-container-image: example.org/pause } } } }';
   const before = await world({ kubernetes: 'v1.34.3', patch });
   await before.apply();
   const after = await world({ kubernetes: 'v1.35.4' }, { inside: before });
 
   const { plan } = await after.plan();
+  const step = plan.steps.find(({ id }) => id === 'upgrade-kubernetes/cp-1/components');
+  const reviewedSends = new Map([['change-config/cp-1', step?.args['places'] as string[]]]);
+  const saved = { ...converge(), plan: (input: PlanInput) => planCluster({ ...input, reviewedSends }) };
+  const shown: Plan[] = [];
+  const request = { onPlan: (one: Plan) => void shown.push(one), approve: () => Promise.resolve(false) };
+  await after.using((opened) => opened.run(saved, request, new AbortController().signal));
 
-  expect(plan).toMatchObject({
+  expect(plan.steps.map(({ kind }) => kind)).not.toContain('change-config');
+  expect(String(step?.args['changes'])).toContain('pod-infra-container-image');
+  expect(shown[0]).toMatchObject({
     steps: [{ id: 'probe-pods/before' }, { id: 'change-config/cp-1' }, { id: 'probe-pods/after' }],
     differences: [],
     findings: [{ severity: 'notice', message: expect.stringMatching(/v1.35.4 follows.*pod-infra-container-image/) }],
