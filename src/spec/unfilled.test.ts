@@ -46,3 +46,11 @@ test('an empty variable is reported, and `literal` suppresses findings for inten
   expect(found(document, ['HTTP_PROXY='])).toEqual(['empty environment.0 TS_AUTHKEY=']);
   expect(found({ a: '${HOME}' }, ['${HOME}'])).toEqual([]);
 });
+
+test.each([
+  [['TS_ROUTES='], []],
+  [['TS_AUTHKEY=', 'TS_EXTRA_ARGS=--reset', 'TS_AUTH_ONCE=false'], []],
+  [['TS_AUTHKEY=', 'TS_AUTH_ONCE=false'], ['TS_AUTHKEY=']],
+])("of Tailscale's environment %j, %j is empty by mistake", (environment, expected) => {
+  expect(findUnfilledValues({ environment }).map(({ text }) => text)).toEqual(expected);
+});

@@ -3,7 +3,7 @@
  * URLs that it fetches.
  */
 import type { SourcePosition } from '../base/errors.ts';
-import { NO_ROUTES } from '../catalog/features/tailscale-edits.ts';
+import { isMeantEmpty } from '../catalog/features/tailscale-edits.ts';
 import type { Finding } from './finding.ts';
 import { isSecretVariable } from '../base/secret-guesses.ts';
 
@@ -104,8 +104,8 @@ function placeholderInBlock(text: string, known: ReadonlySet<string>): string | 
 
 /** Finds an extension's environment variables that were left empty. */
 function findEmptyVariables(document: unknown): readonly UnfilledValue[] {
-  return environmentOf(document).flatMap((entry, index) =>
-    /^[A-Za-z_][A-Za-z0-9_]*=$/.test(entry) && entry !== NO_ROUTES
+  return environmentOf(document).flatMap((entry, index, environment) =>
+    /^[A-Za-z_][A-Za-z0-9_]*=$/.test(entry) && !isMeantEmpty(entry, environment)
       ? [{ path: ['environment', index], text: entry, kind: 'empty' } satisfies UnfilledValue]
       : [],
   );

@@ -18,7 +18,7 @@ test.each([
   ['routes: [10.9.0.0/24]', ['ts-edit-ignored `acceptRoutes`']],
   ['acceptRoutes: true, tags: [tag:a], extraArgs: [--ssh]', ['ts-edit-ignored `tags`, `--ssh`']],
   ['authOnce: false', ['ts-edit-refused `acceptRoutes`']],
-  ['authOnce: false, extraArgs: [--reset], environment: { TS_AUTHKEY: null }', []],
+  ['authOnce: false, extraArgs: [--reset], environment: { TS_AUTHKEY: "" }', []],
 ])('the plan for `%s` says %j', async (options, expected) => {
   const { plan } = await (await operatorWorld(file(options), { inside: home })).plan();
 

@@ -36,7 +36,7 @@ export function tailscaleEdit(before: readonly string[], after: readonly string[
   const isRefused = (flag: string): boolean =>
     (!to.has(flag) && !to.has('--reset')) || (flag === '--login-server' && !to.has('--force-reauth'));
   const edit = logsInOnce
-    ? { ignored: edited, refused: [], hasUnusedKey: !keys.includes(undefined) && keys[0] !== keys[1] }
+    ? { ignored: edited, refused: [], hasUnusedKey: keys.every(Boolean) && keys[0] !== keys[1] }
     : { ignored: [], refused: edited.filter(isRefused), hasUnusedKey: false };
   return edit.ignored.length + edit.refused.length > 0 || edit.hasUnusedKey ? edit : undefined;
 }
@@ -44,6 +44,12 @@ export function tailscaleEdit(before: readonly string[], after: readonly string[
 /** True if the environment has no routes, neither as a variable nor as a flag. */
 export function advertisesNothing(environment: readonly string[]): boolean {
   return valueIn(environment, 'TS_ROUTES') === undefined && !upFlags(environment).has('--advertise-routes');
+}
+
+/** True for an empty variable that is no oversight: the withdrawal of routes, or no key for a `tailscale up` that only resets the flags. */
+export function isMeantEmpty(entry: string, environment: readonly string[]): boolean {
+  if (entry !== 'TS_AUTHKEY=') return entry === NO_ROUTES;
+  return valueIn(environment, 'TS_AUTH_ONCE') === 'false' && upFlags(environment).has('--reset');
 }
 
 function isSetAtStart(flag: string, environment: readonly string[]): boolean {

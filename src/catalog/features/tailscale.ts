@@ -142,7 +142,7 @@ function lint(use: FeatureUse): readonly FeatureRemark[] {
     remarks.push({
       ...byRule('ts-auth-once'),
       message:
-        own['TS_AUTHKEY'] === null
+        own['TS_AUTHKEY'] === ''
           ? 'with `authOnce: false` and no TS_AUTHKEY, a node that has lost its state cannot join the tailnet: take both back once they are applied'
           : 'with `authOnce: false` the node logs in with the key at every start: once the key expires, the node cannot rejoin the tailnet after a reboot',
       option: 'authOnce',

@@ -34,7 +34,7 @@ function findingsOf({ ignored, refused, hasUnusedKey }: TailscaleEdit, nodes: st
   const adding = (...flags: readonly string[]): string =>
     isFeature ? `\`${flags.join(', ')}\` to \`extraArgs\`` : `\`${flags.join(' ')}\` to TS_EXTRA_ARGS`;
   const forOneRun = `For one \`ichor apply\`, set ${isFeature ? '`authOnce: false`' : 'TS_AUTH_ONCE=false'} and add`;
-  const withoutKey = isFeature ? '`environment: { TS_AUTHKEY: null }`' : 'no TS_AUTHKEY';
+  const withoutKey = isFeature ? '`environment: { TS_AUTHKEY: "" }`' : 'no TS_AUTHKEY';
   const findings: Finding[] = [];
   if (ignored.length > 0)
     findings.push({

@@ -103,6 +103,12 @@ describe('feature-specific checks', () => {
     expect(await lintWith(feature(', routes: [192.168.7.0/24], acceptRoutes: true'))).toEqual([]);
   });
 
+  test('it is a warning for nodes to accept a route into their own subnet', async () => {
+    expect(await lintWith(feature(', routes: [10.0.4.96/27], acceptRoutes: true'))).toMatchObject([
+      { rule: 'ts-accept-own', severity: 'warning' },
+    ]);
+  });
+
   // @proves S1-16
   test('`authOnce: false` is a warning, because the key is then used at every start', async () => {
     expect((await lintWith(feature(', authOnce: false'))).map(({ rule }) => rule)).toEqual(['ts-auth-once']);
