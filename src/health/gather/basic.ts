@@ -11,7 +11,7 @@ import { powerMethodReports, whyMiswired } from '../../observe/inventory/power.t
 import { wantedIp, type Cluster, type NodeSpec } from '../../spec/model.ts';
 import { readLeaderless, sinceApiRestart } from '../api-restart.ts';
 import type { HealthInput, HealthNode } from '../check.ts';
-import type { BackupEvidence, Evidence, KubernetesEvidence, NodeEvidence, NodeReadings } from '../evidence.ts';
+import type { BackupEvidence, Evidence, NodeEvidence, NodeReadings } from '../evidence.ts';
 import type { Expiry } from '../expiry.ts';
 import { CHEAP_SOURCES } from '../sources.ts';
 import { readSystemWorkloads } from './system-workloads.ts';
@@ -73,14 +73,8 @@ export async function gatherBasics(
   });
   if (input.kubernetes.kind === 'closed') unread.push(`Kubernetes: ${input.kubernetes.why}`);
   if (observation.missingObjects?.kind === 'unread') unread.push(`Talos' manifests: ${observation.missingObjects.why}`);
-  const [all, workloads] = await Promise.all([
-    Promise.all(nodes).then((read) => withOtherNameServers(input, read.flat(), readingOf)),
-    readCluster(input, observation, onUnread('Kubernetes')),
-  ]);
-  const kubernetes = workloads && {
-    ...workloads,
-    ...(await readRecovery(input, all, observation, onUnread('Kubernetes'))),
-  };
+  const reading = Promise.all(nodes).then((read) => withOtherNameServers(input, read.flat(), readingOf));
+  const kubernetes = await readKubernetes(input, observation, reading, onUnread('Kubernetes'));
   return {
     v: 1,
     cluster: cluster.name,
@@ -89,7 +83,7 @@ export async function gatherBasics(
     endpoint: { host: cluster.endpoint.host, port: cluster.endpoint.port },
     ...optional('vip', cluster.network.vip),
     ...optional('bundle', observation.bundle),
-    nodes: all,
+    nodes: await reading,
     ...optional('kubernetes', kubernetes),
     whyNoKubernetes: input.kubernetes.kind === 'closed' ? input.kubernetes.why : undefined,
     ...observed,
@@ -130,15 +124,20 @@ async function readCluster(
   );
 }
 
-async function readRecovery(
-  { kubernetes, signal }: HealthInput,
-  nodes: readonly NodeEvidence[],
-  { at }: Observation,
+/** Reads the Leases only if the nodes show that an API server has just restarted. */
+async function readKubernetes(
+  input: HealthInput,
+  observation: Observation,
+  reading: Promise<readonly NodeEvidence[]>,
   onUnread: NodeReading['onUnread'],
-): Promise<Pick<KubernetesEvidence, 'leaderless'>> {
-  if (kubernetes.kind !== 'open' || nodes.every((node) => sinceApiRestart(node, at) === undefined)) return {};
-  const reading = readLeaderless(kubernetes.session, at, signal);
-  return optional('leaderless', await reading.catch((reason: unknown) => void onUnread('Leases', reason)));
+): Promise<Evidence['kubernetes']> {
+  const [{ kubernetes, signal }, { at }] = [input, observation];
+  const [nodes, found] = await Promise.all([reading, readCluster(input, observation, onUnread)]);
+  if (kubernetes.kind !== 'open' || nodes.every((node) => sinceApiRestart(node, at) === undefined)) return found;
+  const leaderless = await readLeaderless(kubernetes.session, at, signal).catch(
+    (reason: unknown) => void onUnread('Leases', reason),
+  );
+  return found && { ...found, ...optional('leaderless', leaderless) };
 }
 
 function baseNodeEvidence(

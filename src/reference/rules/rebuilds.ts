@@ -68,6 +68,11 @@ export const REBUILD_RULES = {
     'Start their applications, or set `offlineRebuilding` on the volumes.',
     'in-plan',
   ],
+  'etcd-two-left': [
+    'notice',
+    'The removal leaves etcd with two members, which survive no failure.',
+    'Add a third control plane, or remove another one.',
+  ],
   'replicas-wiped': [
     'notice',
     'The run erases a folder or device in which Longhorn keeps replicas.',

@@ -294,11 +294,6 @@ export const RUN_RULES = {
     "Use the medium's boot menu at the console, or `ichor rebuild --node`.",
     'in-plan',
   ],
-  'etcd-two-left': [
-    'notice',
-    'The removal leaves etcd with two members, which survive no failure.',
-    'Add a third control plane, or remove another one.',
-  ],
   'not-wiped': [
     'warning',
     "The node does not answer, so its disk keeps the cluster's keys.",
