@@ -25,7 +25,7 @@ import type { Digest } from '../../../observe/machine-config/digest.ts';
 import { withKubeletMoved } from '../../../observe/machine-config/kubelet-form.ts';
 import { isImageOf, affectsTalosManifests } from '../../../observe/machine-config/kubernetes-images.ts';
 import { inWantedFormat } from '../../../observe/machine-config/mixed-format.ts';
-import { withRoutesWithdrawn } from '../../../observe/machine-config/tailscale-state.ts';
+import { TAILSCALE_DOCUMENT, withRoutesWithdrawn } from '../../../observe/machine-config/tailscale-state.ts';
 import type { WantedConfig } from '../../../observe/machine-config/wanted-config.ts';
 import type { NodeSpec } from '../../../spec/model.ts';
 import { confirmingComponent } from '../../../talos/change-effects.ts';
@@ -237,6 +237,8 @@ function isCompletedBy(kind: Restart, observed: NodeObservation, differences: re
 /** True if the step observes the change's whole effect. The kernel reports the values that Talos has set, and not those that it has taken back. */
 function isConfirmed(observed: NodeObservation, difference: ConfigDifference): boolean {
   if (aftereffectsAt(observed, [difference.place]).length > 0) return false;
+  // Tailscale restarts, and keeps some of its settings all the same.
+  if (difference.document === TAILSCALE_DOCUMENT) return false;
   const component = confirmingComponent(difference);
   if (component === 'kernel') return difference.change !== 'removed';
   return component !== undefined || difference.effect?.kind === 'restart';
