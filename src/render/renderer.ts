@@ -129,14 +129,12 @@ class TalosRenderer {
       ),
     );
     const [warnings, losses]: [string[], MigrationNotice[]] = [[], []];
+    const onLoss = (one: MigrationNotice): void => void losses.push(one);
     const steps: ConfigSnapshot[] = [{ source: 'the keys of this file', documents: typed }];
     const prepared = { role: node.role, patches: this.#olderPatches.prepare(filledPatches(node, this.#variables)) };
     for (const [index, patch] of node.patches.entries()) {
       const patched = withPatchErrors(patch, node, () => {
-        const text = this.#olderPatches.adaptForNode(index, prepared, typed, {
-          asDocument,
-          onLoss: (one) => void losses.push(one),
-        });
+        const text = this.#olderPatches.adaptForNode(index, prepared, typed, { asDocument, onLoss });
         if (text === undefined) return { documents: typed, warnings: [] };
         const loaded = this.#loadPatch(text, patch);
         if (loaded.kind === 'json' && typed.length > 1)

@@ -23,7 +23,7 @@ import { createDigest } from '../../src/observe/machine-config/digest.ts';
 import type { RunEvent } from '../../src/lifecycle/core/engine/event.ts';
 import { createLifecycle, type Lifecycle, type LifecycleDeps } from '../../src/lifecycle/lifecycle.ts';
 import type { VipDrill } from '../../src/lifecycle/core/step/step-context.ts';
-import type { PortState } from '../../src/observe/facts/observation.ts';
+import type { PortState } from '../../src/observe/facts/port-state.ts';
 import type { Plan } from '../../src/lifecycle/core/plan/plan.ts';
 import { issueKubernetesClientCertificate, issueTalosClientCertificate } from '../../src/pki/issue.ts';
 import { createInProcessProxmoxConnector } from './proxmox-in-process.ts';

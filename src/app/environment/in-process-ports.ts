@@ -1,6 +1,6 @@
 /** Reaches the machines of a simulation in the same process by function calls, which saves TLS and the encoding of each message. */
 import { createInProcessKubernetesConnector } from '../../kubernetes/in-process.ts';
-import type { PortState } from '../../observe/facts/observation.ts';
+import type { PortState } from '../../observe/facts/port-state.ts';
 import type { Simulation } from '../../sim/simulation.ts';
 import { createInProcessNetwork, type InProcessNetwork } from '../../sim/transports/in-process.ts';
 import { apiServerAt, machineAt, TALOS_PORT } from '../../sim/transports/reach.ts';

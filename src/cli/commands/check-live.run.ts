@@ -7,13 +7,8 @@ import { openLifecycle } from '../../app/runs/session.ts';
 import { wallClock } from '../../base/system.ts';
 import { createTcpProbe } from '../../observe/discovery/tcp-probe.ts';
 import { isOutdated } from '../../observe/facts/bundle-state.ts';
-import {
-  valueOf,
-  type NodeObservation,
-  type Observation,
-  type PortProbeResult,
-} from '../../observe/facts/observation.ts';
-import { describePort } from '../../observe/facts/port-state.ts';
+import { valueOf, type NodeObservation, type Observation } from '../../observe/facts/observation.ts';
+import { type PortProbeResult, describePort } from '../../observe/facts/port-state.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import { decodePem } from '../../secrets/bundle.ts';
 import type { Finding } from '../../spec/finding.ts';

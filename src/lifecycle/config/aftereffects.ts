@@ -1,6 +1,6 @@
 /** Records what an edit leaves on a node before the edit is sent, and ends an entry when its step is done. */
 import { messageOf } from '../../base/errors.ts';
-import { updateAftereffects } from '../../kubernetes/aftereffect-record.ts';
+import { updateAftereffects } from '../../observe/facts/aftereffect-record.ts';
 import { aftereffectsOn } from '../../observe/facts/aftereffects.ts';
 import { nodeIn, valueOf, type NodeObservation, type Observation } from '../../observe/facts/observation.ts';
 import type { PendingTransition } from '../../observe/machine-config/transitions.ts';

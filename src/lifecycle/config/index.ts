@@ -41,8 +41,6 @@ export {
   configChangeSketch,
   planConfigChanges,
   addsOnlyExistingKernelArgs,
-  sendPlannedChanges,
-  withPlannedChanges,
   type ChangeStep,
 } from './steps/change-config.ts';
 export { reservationObstacles } from './kubelet-reservations.ts';
@@ -77,3 +75,4 @@ export const CONFIG_STEPS: readonly StepDefinition[] = [
   unstageConfig,
   writeNode,
 ];
+export { sendPlannedChanges, withPlannedChanges } from './planned-changes.ts';

@@ -29,7 +29,8 @@ import {
   type FailedContact,
   type Patience,
 } from './connect.ts';
-import type { MachineIdentity, ObservedLink, PortState } from '../facts/observation.ts';
+import type { MachineIdentity, ObservedLink } from '../facts/observation.ts';
+import type { PortState } from '../facts/port-state.ts';
 import type { PortProbe } from './tcp-probe.ts';
 import { isMachineOf, Search } from './find-nodes.ts';
 import { AbsenceLog } from './absence-log.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { PortState } from '../facts/observation.ts';
+import type { PortState } from '../facts/port-state.ts';
 import { Silences } from './silences.ts';
 
 test.each<[string, number, { state?: PortState; tookMs?: number; nextMs?: number; signal?: AbortSignal }]>([

@@ -3,7 +3,8 @@
  * whatever waits for a node to return must have none, or clear it before each poll.
  */
 import { monotonic, type Clock } from '../../base/system.ts';
-import type { PortState, Reached } from '../facts/observation.ts';
+import type { Reached } from '../facts/observation.ts';
+import type { PortState } from '../facts/port-state.ts';
 import type { PortProbe } from './tcp-probe.ts';
 
 /** A quicker failure costs nothing to repeat, and a recheck may find it gone. */

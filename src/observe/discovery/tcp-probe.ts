@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { connect as connectTls } from 'node:tls';
 import { withDeadline, type Clock } from '../../base/system.ts';
-import type { PortState } from '../facts/observation.ts';
+import type { PortState } from '../facts/port-state.ts';
 import type { Dialer, ProxyRoutes, SocketAddress } from '../../base/world.ts';
 import { ProxyError } from '../../base/proxy-routes.ts';
 import { fieldsOf } from '../../base/record.ts';

@@ -18,7 +18,7 @@ import { monotonic, type Clock } from '../../base/system.ts';
 import { read, unread, type Fact, type KubernetesNodeObservation, type KubernetesObservation } from './observation.ts';
 import type { MachineSpec } from './machine-spec.ts';
 import { installerRecordOf } from '../../kubernetes/installer-record.ts';
-import { parseAftereffects } from '../../kubernetes/aftereffect-record.ts';
+import { parseAftereffects } from './aftereffect-record.ts';
 import { parseGrubFallback } from '../../kubernetes/grub-fallback.ts';
 import { parseUpgradedFrom } from '../../kubernetes/upgraded-from.ts';
 import { ReadCache } from '../../kubernetes/read-cache.ts';

@@ -15,6 +15,7 @@ import type { PreviousAddress } from '../../kubernetes/moved-node.ts';
 import type { ManifestStatus, MissingObject } from '../../kubernetes/bootstrap-manifests.ts';
 import type { IchorErrorCode } from '../../base/errors.ts';
 import type { ConfigDifference } from '../machine-config/diff.ts';
+import type { Barrier, PortProbeResult } from './port-state.ts';
 import type { NodeDrift } from './node-keys.ts';
 import type { Remnants } from '../machine-config/remnants.ts';
 import type { Leftover } from '../machine-config/extension-leftovers.ts';
@@ -32,7 +33,7 @@ import type { IneffectiveSetting } from '../read-back/compare.ts';
 import type { InstallerRecord } from '../../kubernetes/installer-record.ts';
 import type { VersionOwner } from '../../kubernetes/version-owners.ts';
 import type { GrubFallback } from '../../kubernetes/grub-fallback.ts';
-import type { AftereffectRecord } from '../../kubernetes/aftereffect-record.ts';
+import type { AftereffectRecord } from './aftereffect-record.ts';
 import type { PendingTransition } from '../machine-config/transitions.ts';
 import type { EarlierImage } from '../../kubernetes/upgraded-from.ts';
 import type { EffectiveFirewall } from '../../talos/effective/firewall.ts';
@@ -121,9 +122,6 @@ export type Reached =
       /** The phases of the machine's absence since it last answered in this run. */
       readonly away?: readonly AwayPhase[];
     };
-
-/** Why this computer cannot send packets to a machine. */
-export type Barrier = PortState & ('no-route' | 'barred');
 
 /** One phase of a machine's absence: it is either up with the Talos port closed, or not responding at all. */
 export interface AwayPhase {
@@ -615,18 +613,6 @@ export function valueOf<T>(fact: Fact<T>): T | undefined {
 
 export function nodeIn(observation: Observation, name: string): NodeObservation | undefined {
   return observation.nodes.find((node) => node.node === name);
-}
-
-/**
- * `filtered`: no answer at all. `no-host`: a router, a firewall or the local interface reports the host as unreachable. `no-route`: this
- * computer has no route. `barred`: this computer blocks the connection.
- */
-export type PortState = 'open' | 'refused' | 'filtered' | 'no-host' | 'no-route' | 'barred';
-
-export interface PortProbeResult {
-  readonly address: string;
-  readonly port: number;
-  readonly state: PortState;
 }
 
 /** When the observation was made, for measuring durations within a run. */

@@ -1,5 +1,19 @@
 /** Explains a port's state to the user. A filtered port, a refused connection and a missing route have different causes and fixes. */
-import type { Barrier, PortProbeResult, PortState } from './observation.ts';
+
+/**
+ * `filtered`: no answer at all. `no-host`: a router, a firewall or the local interface reports the host as unreachable. `no-route`: this
+ * computer has no route. `barred`: this computer blocks the connection.
+ */
+export type PortState = 'open' | 'refused' | 'filtered' | 'no-host' | 'no-route' | 'barred';
+
+export interface PortProbeResult {
+  readonly address: string;
+  readonly port: number;
+  readonly state: PortState;
+}
+
+/** Why this computer cannot send packets to a machine. */
+export type Barrier = PortState & ('no-route' | 'barred');
 
 /** A clause without a full stop: `10.0.4.102:50000 gives no answer at all: …`. */
 export function describePort({ address, port, state }: PortProbeResult): string {

@@ -194,4 +194,9 @@ export const CONFIG_RULES = {
     'Define it under `variables`, or list it under `literal`.',
     'advice',
   ],
+  'setting-stays': [
+    'notice',
+    'The kernel, a device, the Node or running pods keep a value that the edit changes or removes.',
+    'Write the value that the finding names, or reboot the node when it suits you.',
+  ],
 } as const satisfies RuleEntries;

@@ -106,11 +106,6 @@ export const RUN_RULES = {
     'Run the command again.',
     'in-plan',
   ],
-  'setting-stays': [
-    'notice',
-    'The kernel, a device, the Node or running pods keep a value that the edit changes or removes.',
-    'Write the value that the finding names, or reboot the node when it suits you.',
-  ],
   'counts-from-next-boot': ['notice', 'A setting is stored, and takes effect at the next boot.', 'Nothing to do.'],
   downgrade: [
     'warning',

@@ -67,7 +67,7 @@ async function testLaws(lab: Lab, node: string, all: readonly Sample[]): Promise
   expect(breaches.length, reportOf(breaches, samples)).toBe(0);
 }
 
-export function patchesOf(samples: readonly Sample[], state: State): readonly object[] {
+function patchesOf(samples: readonly Sample[], state: State): readonly object[] {
   if (state === 'absent') return [];
   return samples.flatMap((one) => (state === 'removed' ? (one.isKept ? one.added : []) : one[state]));
 }

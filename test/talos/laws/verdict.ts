@@ -24,7 +24,7 @@ export interface Breach extends Pick<Comparison, 'law' | 'edit'> {
   readonly line: string;
 }
 
-export function differingKeys(before: Snapshot, after: Snapshot): readonly string[] {
+function differingKeys(before: Snapshot, after: Snapshot): readonly string[] {
   return Object.keys({ ...before, ...after }).filter(
     (key) => before[key] !== after[key] && !NOISE.some(([keys]) => keys.test(key)),
   );

@@ -3,11 +3,8 @@
  * alter the network, or cannot apply to a running node.
  */
 import { noteManifestsDue } from '../../../kubernetes/due-manifests.ts';
-import { wantedForm } from '../../../observe/facts/config.ts';
 import { whyChangeMustWait, whyClusterNotReady } from '../../../observe/facts/holds.ts';
-import { readLinks } from '../../../observe/facts/identity.ts';
 import { STATIC_POD_COMPONENTS } from '../../../observe/facts/kubernetes-components.ts';
-import { readTalosVersion } from '../../../observe/facts/machine.ts';
 import { isEndpointChange, isIssuerChange, missingEndpoint } from '../../../observe/facts/new-endpoint.ts';
 import { rolloutGroupsOf, nodesInRolloutOrder } from '../../../observe/facts/node-turns.ts';
 import {
@@ -17,23 +14,14 @@ import {
   type ConfigObservation,
   type NodeObservation,
   type Observation,
-  type ObservedLink,
 } from '../../../observe/facts/observation.ts';
-import { fullVariant } from '../../../observe/machine-config/closest-variant.ts';
-import { settingDifferences, withSettings, type ConfigDifference } from '../../../observe/machine-config/diff.ts';
-import type { Digest } from '../../../observe/machine-config/digest.ts';
-import { withKubeletMoved } from '../../../observe/machine-config/kubelet-form.ts';
+import type { ConfigDifference } from '../../../observe/machine-config/diff.ts';
 import { isImageOf, affectsTalosManifests } from '../../../observe/machine-config/kubernetes-images.ts';
-import { inWantedFormat } from '../../../observe/machine-config/mixed-format.ts';
-import { TAILSCALE_DOCUMENT, withRoutesWithdrawn } from '../../../observe/machine-config/tailscale-state.ts';
-import type { WantedConfig } from '../../../observe/machine-config/wanted-config.ts';
+import { TAILSCALE_DOCUMENT } from '../../../observe/machine-config/tailscale-state.ts';
 import type { NodeSpec } from '../../../spec/model.ts';
 import { confirmingComponent } from '../../../talos/change-effects.ts';
 import { changeNode, renderedConfig, type OpenNode } from '../../core/step/change-node.ts';
-import { endRelease, moveVipAway } from '../move-vip.ts';
-import { readRunningConfig, sendConfig } from '../../core/step/send-config.ts';
 import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts';
-import { refuseIfStaged } from '../../core/step/stored-config.ts';
 import { deadNodesLeftOut, isSafeBesideDeadNode } from '../dead-nodes.ts';
 import { nodeImageDrift } from '../../core/plan/image-drift.ts';
 import { isInstallerSetting } from '../installer-settings.ts';
@@ -52,18 +40,17 @@ import {
   isPlannedChange,
   pending,
   sends,
-  traitsOf,
   wait,
   type Admission,
   type Judgement,
 } from '../../core/step/step-kind.ts';
-import type { ConfigChanges, NodeStep, Step, Texts } from '../../core/step/step.ts';
+import type { ConfigChanges, NodeStep, Texts } from '../../core/step/step.ts';
 import { mayChangeManifests, needsManifestSync } from './sync-manifests.ts';
 import type { LaggingComponent } from '../../../observe/facts/not-in-effect.ts';
 import { reservationObstacles } from '../kubelet-reservations.ts';
-import { aftereffectsAt, recordAftereffects, type Restart } from '../aftereffects.ts';
+import { aftereffectsAt, type Restart } from '../aftereffects.ts';
 import { upgradeAwaitedBy } from '../component-settings.ts';
-import { refuseSilentTimeServers } from '../time-servers.ts';
+import { sendPlannedChanges } from '../planned-changes.ts';
 import { splitRestarts } from '../split-restarts.ts';
 
 export type ChangeStep = NodeStep<
@@ -404,64 +391,4 @@ async function run(step: ChangeStep, context: StepContext, node: OpenNode): Prom
     wanted: renderedConfig(context, node.name),
     restarts: step.args.restarts,
   });
-}
-
-interface Sending {
-  readonly wanted: WantedConfig;
-  readonly restarts: readonly string[];
-  /** A further change, to values that the file does not have. */
-  readonly edit?: (config: string, talos: string) => string;
-}
-
-/** Runs the preflight checks, then sends the running config with the step's changes. */
-export async function sendPlannedChanges(
-  step: Step,
-  context: StepContext,
-  node: OpenNode,
-  { wanted, restarts, edit = (same) => same }: Sending,
-): Promise<void> {
-  const restartsApi = restarts.includes('kube-apiserver');
-  if (restartsApi) await endRelease(node, context);
-  const running = await readRunningConfig(node);
-  const talos = await readTalosVersion(node.session, node.options);
-  await refuseIfStaged(node, { running, wanted, talos });
-  const links = await readLinks(node.session, node.options);
-  const config = edit(withPlannedChanges(running, step, { wanted, talos, digest: context.digest, links }), talos);
-  if (config === running) return;
-  await refuseSilentTimeServers(node, { running, config });
-  await sendConfig(node, config, 'no-reboot', async () => {
-    await recordAftereffects(step, context);
-    if (restartsApi) await moveVipAway(node, context);
-  });
-}
-
-interface PlannedChangesInput {
-  readonly wanted: WantedConfig;
-  readonly talos: string;
-  readonly digest: Digest;
-  /** The machine's links. Without them, the same setting would get different config paths. */
-  readonly links: readonly ObservedLink[];
-}
-
-/** Returns `config` with exactly the changes that the step lists in `places`. */
-export function withPlannedChanges(
-  config: string,
-  step: Step,
-  { wanted, talos, digest, links }: PlannedChangesInput,
-): string {
-  const places = new Set(traitsOf(step).sends);
-  if (places.size === 0) return config;
-  const running = inWantedFormat(wanted, config);
-  const whole = fullVariant(wanted);
-  const named = (form: WantedConfig): number =>
-    settingDifferences(running, form.config, form.ephemeral).filter(({ place }) => places.has(digest(place))).length;
-  // Use the complete config if it has more of the step's settings, since `wanted` omits those that a feature holds back.
-  const form = whole !== undefined && named(whole) > named(wanted) ? whole : wanted;
-  const target = wantedForm(running, form, links);
-  const changed = withSettings(running, target, {
-    talos,
-    ephemeral: wanted.ephemeral ?? [],
-    takes: ({ place }) => places.has(digest(place)),
-  });
-  return withRoutesWithdrawn(withKubeletMoved(changed, { running, wanted: target, talos }), running, talos);
 }

@@ -23,7 +23,7 @@ import { readRunningConfig, sendConfig } from '../../core/step/send-config.ts';
 import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts';
 import { refuseIfStaged } from '../../core/step/stored-config.ts';
 import { admitWithVoters } from '../../core/step/admit-voters.ts';
-import { withPlannedChanges } from './change-config.ts';
+import { withPlannedChanges } from '../planned-changes.ts';
 import { changeText, isSendable } from '../config-differences.ts';
 import { configOf, factDigests, offerConsent, wasPlanned, type Draft } from '../../core/step/draft.ts';
 import { ESTIMATES_MS } from '../../core/step/estimates.ts';

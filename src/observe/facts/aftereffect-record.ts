@@ -1,8 +1,8 @@
 /** Records on a Node what its edits have left in this boot, so that any computer can finish or report it. */
 import * as z from 'zod';
-import type { Aftereffect } from '../talos/aftereffects/aftereffect.ts';
-import type { KubernetesCallOptions, ObjectServer } from './port.ts';
-import { RECORDS } from './records.ts';
+import type { Aftereffect } from '../../talos/aftereffects/aftereffect.ts';
+import type { KubernetesCallOptions, ObjectServer } from '../../kubernetes/port.ts';
+import { RECORDS } from '../../kubernetes/records.ts';
 
 export interface AftereffectRecord {
   /** The record counts only during this boot. */
