@@ -170,7 +170,9 @@ test('the confinement rules account for every module that starts a program', () 
   expect(starting.toSorted()).toEqual([
     'addons/git/repository.ts',
     'addons/helm/program.ts',
+    'app/credentials/tracked-files.ts',
     'app/netboot/netboot-evidence.ts',
+    'app/project/git-blobs.ts',
     'app/project/git-history.ts',
     'app/runs/gates.ts',
     'backup/trial-etcd.ts',
