@@ -258,12 +258,16 @@ test.each(Object.entries(REFUSALS))(
   'a rebuild wipes nothing %s',
   async (_, { text, options, operation, request, says }) => {
     const world = await metal(text, options);
+    const configs = () => Promise.all(NODES.map((node) => activeText(world, node)));
+    const before = await configs();
 
     const { exit, message, hint } = await run(world, operation ?? rebuildAll(), request);
 
     expect(`${message} ${hint}`).toMatch(says);
     expect(exit).not.toBe(0);
-    expect(world.changes()).toEqual([]);
+    // The nodes validate their new configs in dry runs, which count as calls too.
+    expect(world.changes().filter((call) => !call.includes('ApplyConfiguration'))).toEqual([]);
+    expect(await configs()).toEqual(before);
   },
 );
 

@@ -57,7 +57,13 @@ export type DoctorFault = keyof typeof ADVICE;
 export async function askDoctor(lab: Lab): Promise<readonly Cause[]> {
   const { code, text } = await lab.start('doctor --report advice.json').ended;
   expect([0, 3], text).toContain(code);
-  return JSON.parse(lab.readFile('advice.json')).causes;
+  return faultsIn(lab.readFile('advice.json'));
+}
+
+/** The causes of a report, without what a cured setting leaves until the next boot. */
+export function faultsIn(report: string): readonly Cause[] {
+  const causes: readonly Cause[] = JSON.parse(report).causes;
+  return causes.filter(({ rule }) => rule !== 'setting-stays');
 }
 
 /** The commands to run. Fails unless the printed remedy has each of them, and asks for the manual work. */

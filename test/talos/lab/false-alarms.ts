@@ -8,7 +8,7 @@ import type { Lab } from './lab.ts';
 const ALARM = /warning: .*; hint: |The doctor found/;
 
 /** These warnings are true of a healthy cluster. */
-const TRUE_WARNINGS = new Set(['dns-on-one-node', 'etcd-two-members', 'node-starting']);
+const TRUE_WARNINGS = new Set(['dns-on-one-node', 'etcd-two-members', 'node-starting', 'setting-stays']);
 
 /** Asks the doctor once, and at once. A false alarm fails the test without ending it. */
 export async function expectNoAlarm(lab: Lab, transcript: string): Promise<void> {

@@ -8,7 +8,7 @@ import { expect } from 'vitest';
 import { addressOf, SITE } from '../cluster/site.ts';
 import type { Lab } from '../lab/lab.ts';
 import type { Scenario } from '../lab/scenario.ts';
-import { ADVICE, followAdvice, spreadDnsIfAdvised, type DoctorFault } from '../lab/advice.ts';
+import { ADVICE, faultsIn, followAdvice, spreadDnsIfAdvised, type DoctorFault } from '../lab/advice.ts';
 import type { Cause } from '../../../src/health/diagnose.ts';
 import { runStages } from '../lab/stages.ts';
 
@@ -173,7 +173,7 @@ async function expectFirst(lab: Lab, name: string, cause: Expected | undefined):
   for (const until = Date.now() + PATIENCE_MS; !first.startsWith(wanted) && Date.now() < until;) {
     await lab.wait(5_000);
     await lab.start('doctor --report report.json').ended;
-    [found] = JSON.parse(readFileSync(report, 'utf8')).causes;
+    [found] = faultsIn(readFileSync(report, 'utf8'));
     first = found === undefined ? 'nothing' : [found.rule, ...found.nodes].join(' ');
     if (cause === undefined) await spreadDnsIfAdvised(lab, found);
   }
