@@ -47,9 +47,9 @@ test('a falsely encrypted bundle opens with a warning, until it is repaired', as
 });
 
 test.each([
-  [FLUX, 'run `ichor rotate all`.'],
-  ['^(key|secrets|secret)$', 'run `ichor rotate trustd-token`.'],
-])('a bundle that was committed under the rule %s, and renamed, gets the advice to %s', async (rule, advice) => {
+  [FLUX, 'Run `ichor rotate all`.'],
+  ['^(key|secrets|secret)$', 'Run `ichor rotate trustd-token`.'],
+])('a bundle that was committed under the rule %s, and renamed, gets the advice: %s', async (rule, advice) => {
   const { ichor, clone } = project({});
   clone.commit({ 'old/bundle.yaml': await encrypted(rule) });
   clone.git('mv', 'old/bundle.yaml', 'secrets.yaml');

@@ -1,9 +1,9 @@
 /** What `check` says of old and wrong patches on the Talos that `init` writes. */
 import { expect, test } from 'vitest';
-import { NEWEST } from '../../src/catalog/versions.ts';
+import { recommendedRelease } from '../../src/catalog/versions.ts';
 import { checked, document, verdict } from '../support/checked.ts';
 
-const OF_INIT = `talos: v${NEWEST.patch}, kubernetes: v1.36.3`;
+const OF_INIT = `talos: ${recommendedRelease()}, kubernetes: v1.36.3`;
 const ACCEPTED = 'accept: [{ rule: newer-than-ichor, reason: the node takes it }]';
 const withPatch = (patch: string): string => `cp: { patches: [${patch}] }`;
 

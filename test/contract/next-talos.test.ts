@@ -120,7 +120,11 @@ describe("a later patch release, and a worker's setting that Talos 1.14.1 refuse
     expect(result.plan?.findings.filter(({ rule }) => rule === 'newer-than-ichor')).toMatchObject([
       { node: 'w-1', message: expect.stringContaining('by the rules of Talos v1.14.1'), where: { line: 10 } },
     ]);
-    expect(result).toMatchObject({ exit: 4, outcomes: [], message: expect.stringMatching(/^w-1 refuses.*minSize/s) });
+    expect(result).toMatchObject({
+      exit: 4,
+      outcomes: [],
+      message: expect.stringMatching(/^w-1 would refuse its config after the wipe.*minSize/s),
+    });
   });
 });
 

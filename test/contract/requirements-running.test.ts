@@ -88,7 +88,7 @@ features:
     metadata: { labels: { 'topology.kubernetes.io/zone': 'atlas' } },
   });
   expect(removal).toMatch(/tailscale/);
-  expect(await ichor('explain tailscale')).toContain('Delete the device in the tailnet');
+  expect(await ichor('explain tailscale')).toContain('delete the devices in the tailnet');
 });
 
 // @proves S1-38 S1-43 S1-44 F0-6 F1-43
