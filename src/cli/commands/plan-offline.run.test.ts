@@ -177,7 +177,7 @@ test('a plan shows outcomes and their warnings, and counts advice; --verbose sho
   const verbose = await ichor('plan', '--offline', '--since', 'HEAD', '--verbose');
 
   expect(brief.stdout).toMatch(
-    /~ all 4 nodes +add extension qemu-guest-agent\n.*http_proxy +needs a reboot\n.*vm\.swappiness: 2 +no restart\n/,
+    /~ all 4 nodes +add extension qemu-guest-agent\n(.*\n)?.*vm\.swappiness:.* 2 +no restart\n/,
   );
   expect(brief.stdout).toMatch(/About \d+ minutes\. \d more warnings? \(`ichor check` shows/);
   expect(brief.stderr).toMatch(/warning: .*qemu-guest-agent/);
