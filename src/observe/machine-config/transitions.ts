@@ -1,4 +1,5 @@
 /** Finds the differences that change a value which can outlive the edit, and asks the node what it holds of them. */
+import { IchorError } from '../../base/errors.ts';
 import { createMemo, once } from '../../base/once.ts';
 import { optional } from '../../base/record.ts';
 import type { CallOptions, ResourceCalls } from '../../talos-api/port.ts';
@@ -56,10 +57,8 @@ function pendingTransitions(differences: readonly SettingDifference[], pair: Con
     if (own.length === 0) return [];
     // Ichor sends only some differences, since it keeps what was set on the node.
     const causes = (difference: SettingDifference, transition: Transition): boolean => {
-      const alone = withSettings(pair.running, pair.wanted, {
-        ...pair,
-        takes: (one) => one.place === difference.place,
-      });
+      const alone = withOnly(difference, pair);
+      if (alone === undefined) return true;
       return transitionsOf(memory, [before(), parse(alone)], pair.digest).some((one) => isSameSubject(one, transition));
     };
     return transitionsOf(memory, [before(), after()], pair.digest).map((transition): PendingTransition => {
@@ -69,6 +68,16 @@ function pendingTransitions(differences: readonly SettingDifference[], pair: Con
       return { ...transition, places: (sure.length > 0 ? sure : own).map(({ place }) => pair.digest(place)) };
     });
   });
+}
+
+/** Undefined for a setting that the running Talos does not know yet. */
+function withOnly({ place }: SettingDifference, pair: ConfigPair): string | undefined {
+  try {
+    return withSettings(pair.running, pair.wanted, { ...pair, takes: (one) => one.place === place });
+  } catch (reason) {
+    if (reason instanceof IchorError) return undefined;
+    throw reason;
+  }
 }
 
 function parse(config: string): ReadConfig {
