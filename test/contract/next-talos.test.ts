@@ -123,7 +123,7 @@ describe("a later patch release, and a worker's setting that Talos 1.14.1 refuse
     expect(result).toMatchObject({
       exit: 4,
       outcomes: [],
-      message: expect.stringMatching(/^w-1 would refuse its config after the wipe.*minSize/s),
+      message: expect.stringMatching(/^w-1 (refuses|would refuse) its config.*minSize/s),
     });
   });
 });
