@@ -14,6 +14,7 @@ export const NOISE: readonly (readonly [keys: RegExp, reason: string])[] = [
     /^LinkStatuses\/br-vms\.hardwareAddr$|br-vms\/(inet6\/\/)?fe80::\w/,
     'a bridge without ports gets a random MAC, and its link-local address follows it',
   ],
+  [/^Node\.annotations\.ichor\.dev\/aftereffects$/, "it is Ichor's record of what the run announced"],
   [/^kubelet\.staticPodURL$/, 'Talos serves static pods on a random port'],
   [
     /^file \/etc\/kubernetes\/kubelet\.yaml$/,
