@@ -59,7 +59,7 @@ export function causeText({ summary }: Cause): string {
   return summary.replace(/\.$/, '');
 }
 
-/** What a restart of the control plane, or the reboot of the only node, brings about by itself. */
+/** The expected symptoms of a restart of the control plane, or of a reboot of the only node. */
 const OF_GAPS = new Set(['api-server-down', 'endpoint-down', 'controller-crashes', 'coredns-down']);
 
 /** All causes, except those of a gap that the plan has announced. A node's problem lets a run name them early. */

@@ -13,7 +13,7 @@ import { withSettings, type ConfigDifference, type SettingDifference } from './d
 import type { Digest } from './digest.ts';
 
 export interface PendingTransition extends Transition {
-  /** The places of the differences that bring it about. */
+  /** The places of the config differences that cause this transition. */
   readonly places: readonly string[];
 }
 
