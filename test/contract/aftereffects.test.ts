@@ -112,6 +112,7 @@ test.each(VERSIONS)("pods resolve outside names after the host's resolver is tur
 
   expect(ids.filter((id) => id.startsWith('restart-dns/'))).toHaveLength(3);
   expect(result).toMatchObject({ exit: 0, message: expect.stringContaining('keep their old name servers') });
+  expect(result.message).toContain('keeps the unused address 169.254.116.108');
   const evidence = world.events.flatMap((event) => (event.kind === 'step-done' ? event.evidence : []));
   expect(evidence.join()).toMatch(/DNS pods? replaced/);
   expect((await planOf(world)).steps).toEqual([]);

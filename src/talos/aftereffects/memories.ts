@@ -118,12 +118,14 @@ const BEHAVIOURS: Readonly<Record<Memory, Behaviour>> = {
         ].join(', '),
       ],
     ],
-    consequences: ({ key }) =>
+    consequences: ({ key, from }) =>
       key === 'search domains'
         ? [podsKeep('running pods keep their old search domains')]
         : [
             { kind: 'restart-dns', text: 'the new name servers' },
             podsKeep('running pods with `hostNetwork` or `dnsPolicy: Default` keep their old name servers'),
+            // Talos stops listening there, and never removes the address (network/hostdns_config.go).
+            ...(from === HOST_RESOLVER ? [stays('link lo keeps the unused address 169.254.116.108')] : []),
           ],
   },
   kubelet: {
