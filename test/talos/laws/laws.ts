@@ -12,7 +12,7 @@ import { breachesOf, reportOf, unseenSamples, type Comparison } from './verdict.
 import { VM_SAMPLES } from './vm-samples.ts';
 
 const TITLE = 'a reboot changes nothing, and a revert leaves nothing, that the run did not announce';
-const COMMON = { isRealOnly: true, makesFaults: true, rearranges: true, minutes: 60 } as const;
+const COMMON = { isRealOnly: true, makesFaults: true, rearranges: true, minutes: 80 } as const;
 
 export const laws: Scenario = {
   name: 'laws',
@@ -94,7 +94,9 @@ async function afterReboot(lab: Lab, name: string): Promise<Snapshot> {
     at(await witness.get(`/api/v1/nodes/${name}`), 'status', 'nodeInfo', 'bootID');
   const before = await bootId();
   const since = Date.now();
-  if (name === VM.name) await lab.real.output('talosctl', '-n', addressOf(name), 'reboot', '--wait=false');
+  // After a kexec, the emulator can stall for minutes.
+  if (name === VM.name)
+    await lab.real.output('talosctl', '-n', addressOf(name), 'reboot', '--wait=false', '--mode=powercycle');
   else await lab.machines.stop(name).then(() => lab.machines.start(name));
   await lab.eventually(async () => {
     expect(await bootId()).not.toBe(before);

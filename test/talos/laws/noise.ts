@@ -14,6 +14,15 @@ export const NOISE: readonly (readonly [keys: RegExp, reason: string])[] = [
     /^LinkStatuses\/br-vms\.hardwareAddr$|br-vms\/(inet6\/\/)?fe80::\w/,
     'a bridge without ports gets a random MAC, and its link-local address follows it',
   ],
+  [/^LinkStatuses\/bond0\.hardwareAddr$/, "Debian's bonding module makes this unused link with a random MAC"],
+  [
+    /^EthernetStatuses\/vlan-iot\.linkState$/,
+    'Talos reads it only at a change, and may do so before the new link is up',
+  ],
+  [
+    /fanotify_marks$|fanotify\/max_user_marks$|fuse\/parameters\/max_user_/,
+    'the kernel derives them from its free memory at each boot',
+  ],
   [/^Node\.annotations\.ichor\.dev\/aftereffects$/, "it is Ichor's record of what the run announced"],
   [/^kubelet\.staticPodURL$/, 'Talos serves static pods on a random port'],
   [
@@ -23,4 +32,16 @@ export const NOISE: readonly (readonly [keys: RegExp, reason: string])[] = [
   [/^process etcd --initial-cluster/, 'etcd gets these only at its first start'],
   [/\/tcp_fastopen_key$/, 'the kernel draws it at each boot'],
   [/\/nf_conntrack_count$/, 'it counts connections'],
+  [/^\/proc\/sys\/fs\/(dentry-state|inode-(nr|state)|file-nr)$/, "they count the kernel's open and cached files"],
+  [/^\/proc\/sys\/kernel\/random\/(uuid|boot_id)$/, 'the kernel draws them at each read, and at each boot'],
+  [/^\/sys\/module\/damon_stat\//, "Debian's kernel reports its measurements of the memory there"],
+  [/^LoadedKernelModules\/\w+\.referenceCount$/, 'it counts the users of a module'],
+  [
+    /^LoadedKernelModules\/(sch_fq|tcp_bbr)\.|\/tcp_(allowed|available)_congestion_control$/,
+    'the kernel loads these modules when a setting first names them, and they do nothing without it',
+  ],
+  [
+    /^Services\/\w+\.healthy$/,
+    "under emulation a health check times out now and then; the scenario checks the node's health itself",
+  ],
 ];

@@ -7,8 +7,8 @@ export const ONLY_READ: readonly string[] = `
   KubeClusterConfig KubeClusterConfig.endpoint KubeCredentialProviderConfig KubePrismConfig KubeServiceAccountConfig.accepted
   KubeServiceAccountConfig.issuer.issuerURL KubeSpanConfig KubeSpanEndpointsConfig KubeStaticPodConfig KubeTalosAPIAccessConfig
   Layer2VIPConfig LinkAliasConfig NetworkDefaultActionConfig OOMConfig PCIDriverRebindConfig RoutingRuleConfig SideroLinkConfig
-  TCPProbeConfig TrustedRootsConfig UdevRulesConfig VRFConfig VethConfig WatchdogTimerConfig WireguardConfig cluster.acceptedCAs
-  cluster.adminKubeconfig cluster.allowSchedulingOnControlPlanes cluster.allowSchedulingOnMasters cluster.clusterName
+  TCPProbeConfig TrustedRootsConfig UdevRulesConfig VRFConfig VethConfig WatchdogTimerConfig WireguardConfig ZswapConfig
+  cluster.acceptedCAs cluster.adminKubeconfig cluster.allowSchedulingOnControlPlanes cluster.allowSchedulingOnMasters cluster.clusterName
   cluster.controlPlane cluster.discovery cluster.externalCloudProvider debug machine.acceptedCAs machine.baseRuntimeSpecOverrides
   machine.controlPlane machine.controlPlane.controllerManager machine.controlPlane.scheduler machine.features.imageCache
   machine.features.kubePrism machine.features.nodeAddressSortAlgorithm machine.logging machine.network

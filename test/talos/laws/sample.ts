@@ -9,6 +9,8 @@ export interface Sample {
   readonly shows: RegExp;
   /** How a run names the setting when it announces what stays. Without it, nothing may stay. */
   readonly says?: RegExp;
+  /** The keys that such an announcement covers, if not all. */
+  readonly covers?: RegExp;
   /** Talos 1.13 lacks the document, or needs a reboot for the setting. */
   readonly needs114?: true;
   /** Its removal needs a reboot, so it goes back to `added` where the other samples are removed. */

@@ -34,14 +34,15 @@ export async function takeSnapshot(lab: Lab, node: string): Promise<Snapshot> {
       ...args,
     );
   await lab.eventually(() => expectStaticPodsMirrored(lab, node, talosctl), 3 * 60_000);
-  const parts = [
-    await resources(talosctl),
-    await files(talosctl, lab.folder),
-    await processes(talosctl),
-    await kubernetes(lab, node),
-    await kernelValues(lab, node),
-  ];
-  return Object.fromEntries(parts.flat());
+  // The pod of `kernelValues` must not be among the pods.
+  const objects = await kubernetes(lab, node);
+  const parts = await Promise.all([
+    resources(talosctl),
+    files(talosctl, lab.folder),
+    processes(talosctl),
+    kernelValues(lab, node),
+  ]);
+  return Object.fromEntries([...objects, ...parts.flat()]);
 }
 
 type Talosctl = (...args: readonly string[]) => Promise<string>;

@@ -33,7 +33,9 @@ function differingKeys(before: Snapshot, after: Snapshot): readonly string[] {
 export function breachesOf({ law, edit, before, after, announced }: Comparison, all: readonly Sample[]): Breach[] {
   return differingKeys(before, after).flatMap((key) => {
     const samples = all.filter(({ shows }) => shows.test(key));
-    if (samples.some(({ says }) => announced.some((text) => says?.test(text)))) return [];
+    const isAnnounced = ({ says, covers }: Sample): boolean =>
+      covers?.test(key) !== false && announced.some((text) => says?.test(text));
+    if (samples.some(isAnnounced)) return [];
     const line = `${key}: ${before[key] ?? '(none)'} -> ${after[key] ?? '(none)'}`.replaceAll('\n', '\\n');
     return { law, edit, samples: samples.map(({ name }) => name), line };
   });

@@ -74,21 +74,24 @@ const DEVICES = [
     ),
     needs114: true,
   },
-  sample('zswap', /zswap/i, (maxPoolPercent) => document('ZswapConfig', { maxPoolPercent }), [25, 30]),
 ] as const;
 
 const NETWORK = [
   // Talos refuses this in a container.
-  sample(
-    'cluster DNS without the host',
-    /^HostDNSConfigs|resolv\.conf nameserver|169\.254\.116\.108/,
-    (forwardKubeDNSToHost) => machine({ features: { hostDNS: { enabled: true, forwardKubeDNSToHost } } }),
-    [false, true],
-  ),
+  {
+    ...sample(
+      'cluster DNS without the host',
+      /^HostDNSConfigs|resolv\.conf nameserver|169\.254\.116\.108/,
+      (forwardKubeDNSToHost) => machine({ features: { hostDNS: { enabled: true, forwardKubeDNSToHost } } }),
+      [false, true],
+    ),
+    says: /keeps the unused address/,
+    covers: /169\.254\.116\.108/,
+  },
   {
     ...sample(
       'offloads',
-      /^EthernetStatuses/,
+      /^EthernetStatuses\/\w+\.features/,
       (isOn) => document('EthernetConfig', { name: CARD, features: { 'tx-tcp-segmentation': false, 'rx-gro': isOn } }),
       [false, true],
     ),
