@@ -219,7 +219,7 @@ describe('volumes of a running node', () => {
 
     expect(result, result.message).toMatchObject({ exit: 0 });
     expect(plan.findings.map(({ message }) => message)).toEqual([
-      'cp-1: u-data grows from 21.5 GB (20.0 GiB) to 64.4 GB (60.0 GiB) at the next boot',
+      'cp-1: u-data grows at the next boot, from 21.5 GB (20.0 GiB) to 64.4 GB (60.0 GiB)',
     ]);
     world.simulation.fault('cp-1', { kind: 'restart' });
     await world.clock.advance(120_000);

@@ -1,10 +1,19 @@
 /** Draws a usage bar for each disk of a node with volumes, showing Talos, EPHEMERAL and the volumes. */
 import { decimalAndBinarySize } from '../../base/byte-size.ts';
-import { renderDiskBar } from '../../images/disks/bar.ts';
+import { renderDiskBar, renderPartitionBar, type Stretch } from '../../images/disks/bar.ts';
 import type { DiskBudget } from '../../images/disks/budget.ts';
 import { observedBudgets } from '../../images/disks/node-budget.ts';
 import type { Plan } from '../../lifecycle/core/index.ts';
-import { valueOf, type Observation } from '../../observe/facts/observation.ts';
+import { gapsBetween } from '../../observe/facts/free-space.ts';
+import { isConfigured } from '../../observe/facts/node-state.ts';
+import {
+  nodeIn,
+  valueOf,
+  type NodeObservation,
+  type Observation,
+  type ObservedDisk,
+  type ObservedVolume,
+} from '../../observe/facts/observation.ts';
 import type { NodeSpec } from '../../spec/model.ts';
 import type { Colours } from '../output.ts';
 
@@ -17,7 +26,53 @@ interface DiskViewInput {
   readonly isBrief?: boolean;
 }
 
-/** Returns undefined if there are no volumes, or no disks were read. */
+/** Draws the partitions that exist, and the file's layout for a node that is not installed. Undefined if there is nothing to draw. */
+export function renderPresentDisks(
+  nodes: readonly NodeSpec[],
+  view: DiskViewInput,
+  colours: Colours,
+): string | undefined {
+  const blocks = nodes.flatMap((node) => {
+    const seen = nodeIn(view.observation, node.name);
+    return seen !== undefined && isConfigured(seen)
+      ? partitionBlocks(seen, colours)
+      : (renderDisks([node], view, colours) ?? []);
+  });
+  return blocks.length === 0 ? undefined : blocks.join('\n');
+}
+
+function partitionBlocks({ node, facts }: NodeObservation, colours: Colours): readonly string[] {
+  const volumes = (valueOf(facts.volumes) ?? []).filter(({ id }) => /^(?:[ursex]-|EPHEMERAL$)/.test(id));
+  if (volumes.every(({ id, location }) => id === 'EPHEMERAL' || location === undefined)) return [];
+  return (valueOf(facts.disks) ?? []).flatMap((disk) => {
+    const own = volumes.filter((volume) => volume.disk === disk.devPath);
+    const stretches = own.length === 0 ? [] : stretchesOf(disk, own);
+    if (stretches.length === 0) return [];
+    const { bar, legend } = renderPartitionBar(stretches, WIDTH);
+    const title = `${node} ${disk.devPath}: ${decimalAndBinarySize(BigInt(disk.sizeBytes))}`;
+    return [title, `  [${colours.green(bar)}]`, `  ${legend.join('  ')}`].join('\n');
+  });
+}
+
+/** Alignment leaves gaps up to this size. */
+const ALIGNMENT_BYTES = 2 ** 20;
+
+/** Empty if the node reports no offsets, as before Talos 1.12. */
+function stretchesOf(
+  { devPath, partitions, sizeBytes }: ObservedDisk,
+  volumes: readonly ObservedVolume[],
+): readonly Stretch[] {
+  const labelAt = (path: string): string | undefined => volumes.find(({ location }) => location === path)?.id;
+  if (labelAt(devPath) !== undefined) return [{ label: labelAt(devPath), sizeBytes }];
+  if (partitions === undefined) return [];
+  const gaps = gapsBetween(partitions, sizeBytes).filter(({ bytes }) => bytes > ALIGNMENT_BYTES);
+  return [
+    ...partitions.map((one) => ({ from: one.offsetBytes, sizeBytes: one.sizeBytes, label: labelAt(one.devPath) })),
+    ...gaps.map(({ from, bytes }) => ({ from, sizeBytes: bytes, isFree: true as const })),
+  ].toSorted((left, right) => left.from - right.from);
+}
+
+/** Draws the file's layout. Undefined if there are no volumes, or no disks were read. */
 export function renderDisks(
   nodes: readonly NodeSpec[],
   { observation, plan, isBrief }: DiskViewInput,

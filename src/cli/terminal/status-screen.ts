@@ -11,6 +11,8 @@ import type { Application } from '../../kubernetes/addons/applications.ts';
 export interface StatusScreen extends StatusView {
   readonly unreadyWorkloads: readonly UnreadyWorkload[];
   readonly applications?: readonly Application[];
+  /** A sentence for each volume that grows at the next boot. */
+  readonly growth?: readonly string[];
 }
 
 const DOCTOR_HINT = '`ichor doctor` also examines pods, Services, webhooks, logs and the network.';
@@ -20,6 +22,7 @@ export function renderStatusScreen(screen: StatusScreen): string {
   const { observation, conditions, unreadyWorkloads, colours, isVerbose = false } = screen;
   const countsWorkloads = !isVerbose && observation.nodes.some(({ reached }) => reached.kind === 'unreachable');
   const lines = [
+    ...(screen.growth ?? []),
     countsWorkloads ? renderWorkloadLine(unreadyWorkloads) : undefined,
     isVerbose ? undefined : renderAddonLine(observation, countsWorkloads && unreadyWorkloads.length > 0),
     renderGitOps(observation, conditions),

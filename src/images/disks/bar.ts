@@ -1,4 +1,4 @@
-/** Renders a disk budget as a one-line bar with a legend. The output is plain text; the caller adds colours. */
+/** Renders a disk budget, or a disk's partitions, as a one-line bar with a legend. The output is plain text; the caller adds colours. */
 import { decimalAndBinarySize } from '../../base/byte-size.ts';
 import type { BudgetPartition, DiskBudget } from './budget.ts';
 
@@ -32,6 +32,28 @@ export function renderDiskBar(budget: DiskBudget, width: number): DiskBar {
     bar: `${bar}${rest.repeat(Math.max(0, cells - bar.length))}`.slice(0, cells),
     legend: legendOf(budget, segments),
   };
+}
+
+/** A partition without a label is one of Talos' small ones, or of another system. */
+export type Stretch = { readonly sizeBytes: number } & (
+  | { readonly label?: string | undefined }
+  | { readonly isFree: true }
+);
+
+/** Draws the stretches of a disk in their order. Each takes at least one character. */
+export function renderPartitionBar(stretches: readonly Stretch[], width: number): DiskBar {
+  const total = stretches.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+  const sums = new Map<string, number>();
+  let [bar, before, volumes] = ['', 0, 0];
+  for (const [index, stretch] of stretches.entries()) {
+    const label = 'isFree' in stretch ? 'free' : (stretch.label ?? 'other');
+    const glyph = { free: FREE, other: SYSTEM, EPHEMERAL }[label] ?? VOLUMES[volumes++ % VOLUMES.length] ?? '█';
+    before += stretch.sizeBytes;
+    const end = Math.min(Math.round((before / total) * width), width - (stretches.length - 1 - index));
+    bar += glyph.repeat(Math.max(bar.endsWith(glyph) ? 0 : 1, end - bar.length));
+    sums.set(`${glyph} ${label}`, (sums.get(`${glyph} ${label}`) ?? 0) + stretch.sizeBytes);
+  }
+  return { bar, legend: [...sums].map(([name, bytes]) => `${name} ${decimalAndBinarySize(BigInt(bytes))}`) };
 }
 
 interface Segment {

@@ -59,7 +59,7 @@ test.each<[string, Partial<WantedVolume>, RegExp]>([
 
 test('a volume grows into the free space directly after it, up to its maximum', () => {
   expect(change({ maxSizeBytes: 800n * GB, grow: true }, { freeBehindBytes: 200n * GB })).toBe(
-    'grow: u-data grows from 500.0 GB (465.7 GiB) to 700.0 GB (651.9 GiB) at the next boot',
+    'grow: u-data grows at the next boot, from 500.0 GB (465.7 GiB) to 700.0 GB (651.9 GiB)',
   );
   expect(change({ maxSizeBytes: 600n * GB, grow: true }, { freeBehindBytes: 200n * GB })).toMatch(/to 600\.0 GB/);
   expect(change({ maxSizeBytes: 800n * GB, grow: true })).toBe('nothing');

@@ -110,7 +110,7 @@ function planVolumeChange(now: PresentVolume, want: WantedVolume, node: VolumeOw
   return {
     kind: 'grow',
     id: now.id,
-    text: `${now.id} grows from ${decimalAndBinarySize(now.sizeBytes)} to ${decimalAndBinarySize(reached)} at the next boot`,
+    text: `${now.id} grows at the next boot, from ${decimalAndBinarySize(now.sizeBytes)} to ${decimalAndBinarySize(reached)}`,
   };
 }
 

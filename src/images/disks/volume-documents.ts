@@ -24,6 +24,11 @@ export interface DeclaredVolume {
   readonly isEncrypted: boolean;
 }
 
+/** True for a partition with one exact size, whose document does not let it grow. */
+export function hasFixedSize({ type, grow, minSizeBytes, maxSizeBytes }: DeclaredVolume): boolean {
+  return type === 'partition' && !grow && maxSizeBytes !== undefined && minSizeBytes === maxSizeBytes;
+}
+
 /** True for documents such as `UserVolumeConfig/data` and `VolumeConfig/EPHEMERAL`, which Talos accepts at any time without a reboot. */
 export function isVolumeDocument(document: string): boolean {
   return /^(?:User|Raw|Swap|Existing|External)?VolumeConfig(?:\/|$)/.test(document);

@@ -7,7 +7,6 @@ import { shellWord } from '../../base/shell-word.ts';
 import { isContainer } from '../../catalog/platforms.ts';
 import {
   declaredVolumes,
-  defaultEphemeral,
   isVolumeDocument,
   volumeIdOf,
   type DeclaredVolume,
@@ -34,6 +33,7 @@ import {
   unencryptedSystemVolumes,
 } from './encryption-keys.ts';
 import { formatArguments } from './formatted-disk.ts';
+import { growingToSize, growthFindings, waitingFinding, waitingForGrowth } from './growth.ts';
 import { keptFinding, oldVolumes, replacementArguments, type OldVolume } from './old-volumes.ts';
 import { ownerOf, planVolumeRecreation } from './recreate-volume.ts';
 import { applyVolumes } from './steps/apply-volumes.ts';
@@ -99,7 +99,11 @@ function planRunningNodeVolumes(work: VolumeWork, declared: readonly DeclaredVol
     ...declared.flatMap((volume) => (pendingType(observed, volume)?.to === volume.type ? volume.document : [])),
   ];
   const due = declared.filter(({ document }) => !later.includes(document));
-  const needs = volumeNeeds(ownerOf(work, talos), observed, due);
+  const all = volumeNeeds(ownerOf(work, talos), observed, due);
+  const grows = documentsOf(growingToSize(all));
+  const deferred = waitingForGrowth(all);
+  const needs = except(all, [...deferred.keys()]);
+  const held = documentsOf([...deferred.keys()]);
   const recreated = needs.filter(({ change }) => change?.kind === 'destroys');
   const missing = needs.filter((need) => need.present?.location === undefined && !recreated.includes(need));
   const diskless = withoutDisk(work, missing);
@@ -110,12 +114,13 @@ function planRunningNodeVolumes(work: VolumeWork, declared: readonly DeclaredVol
   const foreign = foreignDocuments(volumes);
   const withheld = [...foreign, ...documentsOf([...recreated, ...diskless.keys(), ...ambiguous.keys(), ...postponed])];
   const risks = riskyDocuments(work, needs, withheld);
-  const differing = [...new Set(volumes.map(({ document }) => document))];
-  const safe = except(differing, [...withheld, ...later, ...risks.documents]);
+  const lackGrow = except(grows, valueOf(observed.facts.config)?.growing ?? []);
+  const differing = [...new Set([...volumes.map(({ document }) => document), ...lackGrow])];
+  const safe = except(differing, [...withheld, ...later, ...held, ...risks.documents]);
   const old = oldVolumes(work, safe, needs);
   const refused = [...diskless.keys(), ...ambiguous.keys()];
   const sent = [...safe, ...documentsOf(recreated)];
-  const isAdding = needs.some(({ present }) => present?.phase !== 'ready');
+  const isAdding = all.some(({ present }) => present?.phase !== 'ready');
   // An old volume goes together with its successor, or else after the node's new volumes are ready.
   const waiting = old.filter(({ successor }) => (successor === undefined ? isAdding : !sent.includes(successor)));
   planDocuments(
@@ -124,7 +129,7 @@ function planRunningNodeVolumes(work: VolumeWork, declared: readonly DeclaredVol
       safe,
       waiting.map(({ document }) => document),
     ),
-    { old },
+    { old, grows },
   );
   for (const need of recreated) planVolumeRecreation(work, need, { talos });
   // The recreated volumes may have left room for those that did not fit before.
@@ -134,7 +139,7 @@ function planRunningNodeVolumes(work: VolumeWork, declared: readonly DeclaredVol
   const replaced = waiting.filter(({ successor = '' }) => rest.includes(successor));
   planDocuments(work, [...rest, ...replaced.map(({ document }) => document)], { old });
   const locked = planWaits(work, except(needs, [...recreated, ...refused]), safe);
-  const kept = planRemovals(work, except(waiting, replaced), refused.length > 0);
+  const kept = planRemovals(work, except(waiting, replaced), refused.length + held.length > 0);
   return [
     ...locked,
     ...[...diskless].map(([need, why]) => noDiskFinding(work, need, why)),
@@ -144,7 +149,8 @@ function planRunningNodeVolumes(work: VolumeWork, declared: readonly DeclaredVol
     ...risks.findings,
     ...except(needs, recreated).flatMap((need) => otherDiskFindings(work, need)),
     ...formatFindings(node, observed),
-    ...growingVolumeFindings(work, needs),
+    ...growthFindings(work, needs),
+    ...[...deferred].map(([need, first]) => waitingFinding(work, need, first)),
     ...undeclaredVolumeFindings(work, declared, [...foreign, ...kept.map(({ document }) => document)]),
   ];
 }
@@ -229,10 +235,17 @@ function isReadyAsDeclared({ volume, present, change }: VolumeNeed): boolean {
   return present.mountedAt !== undefined || volume.kind !== 'user' || volume.type === 'directory';
 }
 
+interface DocumentOptions {
+  readonly old?: readonly OldVolume[];
+  /** The documents that get `grow`, if they are sent. */
+  readonly grows?: readonly string[];
+  readonly isLast?: true;
+}
+
 export function planDocuments(
   work: VolumeWork,
   documents: readonly string[],
-  { old = [], isLast }: { readonly old?: readonly OldVolume[]; readonly isLast?: true } = {},
+  { old = [], grows = [], isLast }: DocumentOptions = {},
 ): void {
   if (documents.length === 0) return;
   const { draft, node, observed } = work;
@@ -241,6 +254,7 @@ export function planDocuments(
     change === 'removed' && path === '' && documents.includes(document) ? document : [],
   );
   const adds = newMounts(work, except(documents, removed));
+  const growing = grows.filter((document) => documents.includes(document));
   applyVolumes.add(draft, {
     node: node.name,
     ...(wasPlanned(draft, `apply-volumes/${node.name}`) && { item: 'rest' }),
@@ -254,6 +268,7 @@ export function planDocuments(
       ),
       ...(removed.length > 0 && { removed }),
       ...(adds.length > 0 && { adds }),
+      ...(growing.length > 0 && { grows: growing }),
       ...defaultsKeptOff(draft.input, observed),
     },
     because: `the running config differs in ${documents.join(', ')}`,
@@ -270,13 +285,17 @@ export function planReady(work: VolumeWork, need: VolumeNeed): void {
   const { draft, node, observed } = work;
   const { volume, present } = need;
   const freeing = freeingSteps(work);
+  const isSent = applyVolumes
+    .among(draft.steps)
+    .some((step) => step.node === node.name && step.args.volumes.includes(volume.document));
   volumeReady.add(draft, {
     node: node.name,
     item: volume.id,
     args: {
       ...volumeArguments(need),
       ...formatArguments(work, need),
-      ...(present !== undefined && freeing.length > 0 && { getsRoom: true }),
+      ...(present !== undefined &&
+        (freeing.length > 0 || (isSent && present.phase !== 'undeclared')) && { getsRoom: true }),
     },
     because: volumeWaitReason(need, observed),
     facts: observed.facts.volumes.kind === 'read' ? factDigests(draft, observed, ['volumes']) : [],
@@ -319,25 +338,6 @@ function otherDiskFindings(
       hint: `\`ichor wipe ${shellWord(node.name)} ${shellWord(volume.id)}\` erases the volume and recreates it on the selected disk. To keep the volume, use the selector that \`ichor discover\` shows for its disk.`,
     }),
   ];
-}
-
-/** Includes EPHEMERAL without a document, which has room to grow once its disk is enlarged. */
-function growingVolumeFindings({ node, observed }: VolumeWork, needs: readonly VolumeNeed[]): readonly Finding[] {
-  const isEncrypted = valueOf(observed.facts.volumes)?.find(({ id }) => id === 'EPHEMERAL')?.isEncrypted === true;
-  const ephemeral = defaultEphemeral(isEncrypted);
-  const config = valueOf(observed.facts.config);
-  const isDefault =
-    config?.differences.every(({ document }) => document !== ephemeral.document) === true &&
-    needs.every(({ volume }) => volume.id !== ephemeral.id);
-  return [...needs, ...(isDefault ? volumeNeeds(node, observed, [ephemeral]) : [])].flatMap(({ volume, change }) =>
-    change?.kind === 'grow' && volume.hasRelativeMax !== true
-      ? findingAboutNode(node, {
-          ...byRule('volume-grows'),
-          message: `${node.name}: ${change.text}`,
-          hint: `\`ichor reboot ${shellWord(node.name)}\` does that now.`,
-        })
-      : [],
-  );
 }
 
 function undeclaredVolumeFindings(

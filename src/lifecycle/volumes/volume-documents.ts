@@ -1,6 +1,7 @@
 /** Gives a running node the planned volume documents of its rendered config. Nothing else of its running config changes. */
 import type { ConfigObservation } from '../../observe/facts/observation.ts';
 import { wantedForm } from '../../observe/facts/config.ts';
+import { withGrow } from '../../observe/machine-config/added-grow.ts';
 import { diffConfigs } from '../../observe/machine-config/diff.ts';
 import { readDocuments, writeDocuments } from '../../observe/machine-config/documents.ts';
 import { renderedConfig, type OpenNode } from '../core/step/change-node.ts';
@@ -14,12 +15,14 @@ export interface VolumeDocuments {
   readonly documents: readonly string[];
   /** Talos' defaults for new clusters that are omitted from this node's config, to match the other nodes. */
   readonly without?: readonly string[] | undefined;
+  /** Those of `documents` whose volumes must grow to reach their size. */
+  readonly grows?: readonly string[] | undefined;
 }
 
 export async function sendVolumeDocuments(
   node: OpenNode,
   tools: Pick<StepTools, 'rendered'>,
-  { documents, without = [] }: VolumeDocuments,
+  { documents, without = [], grows = [] }: VolumeDocuments,
 ): Promise<void> {
   const running = await readRunningConfig(node);
   // Use the config format that the node runs, which may be that of an older Talos.
@@ -28,7 +31,7 @@ export async function sendVolumeDocuments(
     without.length === 0 ? whole : withoutDefaults(whole, without, await readTalosVersion(node.session, node.options));
   const config = writeDocuments([
     ...readDocuments(running).filter(({ name }) => !documents.includes(name)),
-    ...readDocuments(wanted).filter(({ name }) => documents.includes(name)),
+    ...readDocuments(withGrow(wanted, grows)).filter(({ name }) => documents.includes(name)),
   ]);
   if (diffConfigs(running, config).length === 0) return;
   await refuseIfOthersStaged(node);
@@ -47,6 +50,10 @@ export async function removeVolumeDocument(node: OpenNode, document: string): Pr
 }
 
 /** True while the node does not run the documents that `sendVolumeDocuments` would send. */
-export function differsIn({ differences }: ConfigObservation, { documents, without = [] }: VolumeDocuments): boolean {
+export function differsIn(
+  { differences, growing = [] }: ConfigObservation,
+  { documents, without = [], grows = [] }: VolumeDocuments,
+): boolean {
+  if (grows.some((document) => !growing.includes(document))) return true;
   return differences.some((one) => documents.includes(one.document) && !without.includes(defaultAddedBy(one) ?? ''));
 }

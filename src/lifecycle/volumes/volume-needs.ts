@@ -8,7 +8,7 @@ import {
   type VolumeOwner,
   type WantedVolume,
 } from '../../images/disks/volume-changes.ts';
-import type { DeclaredVolume } from '../../images/disks/volume-documents.ts';
+import { hasFixedSize, type DeclaredVolume } from '../../images/disks/volume-documents.ts';
 import { valueOf, type NodeObservation, type ObservedVolume } from '../../observe/facts/observation.ts';
 import { storedType } from '../../observe/facts/volumes.ts';
 import type { Step } from '../core/step/step.ts';
@@ -81,16 +81,16 @@ export type VolumeArguments = {
   filesystem?: string;
   /** The device name at the time of the plan. Only the planner may compare it: a reboot can change it. */
   disk?: string;
-  /** An earlier step frees the space for which this volume has failed so far. */
+  /** An earlier step frees the space, or sends the document, without which this volume has failed so far. */
   getsRoom?: true;
 };
 
-export function volumeArguments({ volume, disk }: VolumeNeed): VolumeArguments {
+export function volumeArguments({ volume, disk, change }: VolumeNeed): VolumeArguments {
   return {
     volume: volume.id,
     document: volume.document,
     ...(volume.kind === 'user' && { type: volume.type }),
-    grow: volume.grow,
+    grow: volume.grow || change?.kind === 'grow',
     encrypted: volume.isEncrypted,
     mounts: volume.kind === 'user' || volume.kind === 'existing',
     ...(volume.minSizeBytes === undefined ? {} : { minSizeBytes: Number(volume.minSizeBytes) }),
@@ -159,7 +159,8 @@ function toWantedVolume(volume: DeclaredVolume): WantedVolume {
   return {
     id: volume.id,
     type: volume.type,
-    grow: volume.grow,
+    // Ichor adds `grow` where that saves the data.
+    grow: volume.grow || hasFixedSize(volume),
     isEncrypted: volume.isEncrypted,
     ...(volume.minSizeBytes === undefined ? {} : { minSizeBytes: volume.minSizeBytes }),
     ...(volume.maxSizeBytes === undefined ? {} : { maxSizeBytes: volume.maxSizeBytes }),

@@ -15,6 +15,7 @@ import {
   type ActiveAndStoredConfigs as HeldMachineConfigs,
 } from '../../talos-api/resources/machine-config.ts';
 import { effectOf, type ChangeEffect } from '../../talos/change-effects.ts';
+import { growingDocuments, isAddedGrow } from '../machine-config/added-grow.ts';
 import { certifiedNames } from '../machine-config/certified-names.ts';
 import { rebuildScopeIn, withoutRebuildMark } from '../machine-config/rebuild-mark.ts';
 import { canonicalConfig, parseConfig } from '../machine-config/canonical.ts';
@@ -124,7 +125,7 @@ async function compareNodeConfigs(
     });
     return { ...digestsOf(wanted, { running, config: running, digest }), differences: [], ...parts, ...unwanted };
   }
-  const { config, differences: all } = nearestComparison(running, wanted, await readLinks?.());
+  const { config, differences: all, growing } = nearestComparison(running, wanted, await readLinks?.());
   const differences = isContainer === true ? all.filter((difference) => !isDiskSetting(difference)) : all;
   const stored = async (): Promise<string> =>
     inWantedFormat(whole, (await readStoredMachineConfig(session, options))?.text ?? running);
@@ -145,6 +146,7 @@ async function compareNodeConfigs(
   return {
     ...digestsOf(wanted, { running, config, digest }),
     ...(transitions.length > 0 && { transitions }),
+    ...(growing.length > 0 && { growing }),
     differences: running === active ? found : annotateRewritten(found, active, digest),
     ...parts,
     ...(running === active ? {} : { isRewritten: true }),
@@ -306,6 +308,7 @@ function digestsOf(wanted: WantedConfig, of: DigestInputs): Digests {
 interface Comparison {
   readonly config: string;
   readonly differences: readonly SettingDifference[];
+  readonly growing: readonly string[];
 }
 
 const lastComparisons = new WeakMap<WantedConfig, Comparison & { readonly of: string }>();
@@ -327,9 +330,12 @@ function compareForms(
 ): Comparison {
   const compare = (form: string): Comparison => {
     const configs = { running, wanted: form };
-    const differences = withoutSameMeaning(settingDifferences(running, form, ephemeral), running, form);
+    const growing = growingDocuments(running, form);
+    const all = settingDifferences(running, form, ephemeral).filter((one) => !isAddedGrow(one, growing));
+    const differences = withoutSameMeaning(all, running, form);
     return {
       config: form,
+      growing,
       differences: withInertMarked(withoutSameNetwork(differences, { ...configs, links }), configs),
     };
   };

@@ -435,6 +435,8 @@ export interface ConfigObservation extends Remnants {
   readonly leftovers?: readonly Leftover[];
   /** What the differences do to settings that can outlive an edit; absent when there are none. */
   readonly transitions?: readonly PendingTransition[];
+  /** The volume documents that have a `grow` which Ichor has added; absent when there are none. */
+  readonly growing?: readonly string[];
 }
 
 export type EtcdObservation =

@@ -67,7 +67,7 @@ export const DISK_KEYS: KeyEntries = {
     'no limit',
     '60%',
     'volume',
-    'A larger size erases nothing: the volume grows at the next boot, if free space follows it.',
+    'A larger maximum erases nothing. With `grow`, the volume grows at the next boot, if free space follows it.',
   ],
   'volumes.NAME.grow': [
     'Grows the volume into free space, up to `maxSize`.',

@@ -58,6 +58,21 @@ export const RUNNING_VOLUME_RULES = {
     'A volume is no longer in the cluster file, but its partition and data remain.',
     '`ichor wipe` frees the space.',
   ],
+  'volume-cannot-grow': [
+    'warning',
+    'A volume is below its minimum size and cannot grow, so the plan offers to erase it.',
+    'To keep its data, write a size that fits into the free space after it.',
+  ],
+  'volume-keeps-size': [
+    'notice',
+    'A volume is below its `maxSize`, and does not grow.',
+    'Add `grow: true`, or write `size`.',
+  ],
+  'volume-waits-for-growth': [
+    'error',
+    'A new or recreated volume could take the space into which another one grows at the next boot.',
+    'Apply the larger size alone, and reboot the node first.',
+  ],
   'volume-sizes-inverted': ['error', "A volume's minimum size is above its maximum on this disk.", 'Correct one.'],
   'volume-without-room': ['error', 'The disk has no room for a new volume.', 'Make it smaller, or use another disk.'],
 } as const satisfies RuleEntries;

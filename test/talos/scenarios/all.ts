@@ -41,7 +41,7 @@ import { kubernetesArguments } from './kubernetes-arguments.ts';
 import { vmClaims } from './vm-claims.ts';
 import { vmNetbootApart } from './vm-netboot-apart.ts';
 import { vmConfigReboot, vmExtension, vmFailingInstaller, vmRollback, vmUpgrade } from './vm-upgrades.ts';
-import { vmLockedVolume, vmStateEncryption, vmVolumeEdits, vmVolumes } from './vm-volumes.ts';
+import { vmLockedVolume, vmStateEncryption, vmVolumeEdits, vmVolumeGrows, vmVolumes } from './vm-volumes.ts';
 import { watching } from './watching.ts';
 import { doctorCures } from './doctor-cures.ts';
 import { doctorPairs } from './doctor-pairs.ts';
@@ -158,6 +158,7 @@ export const SCENARIOS: readonly Scenario[] = [
   vmExtensionConfig,
   // Needs a blank data disk.
   vmVolumeEdits,
+  vmVolumeGrows,
   vmClaims,
   vmVolumes,
   vmConfigReboot,

@@ -1,7 +1,7 @@
 /** Volumes of an installed machine: plain, encrypted, and locked. */
 import { expect } from 'vitest';
 import { dataDiskExpression } from '../../../src/spec/data-disk.ts';
-import { VM } from '../cluster/site.ts';
+import { addressOf, VM } from '../cluster/site.ts';
 import { at, configOf, listAt, specOf } from '../lab/facts.ts';
 import type { Lab } from '../lab/lab.ts';
 import type { Scenario } from '../lab/scenario.ts';
@@ -43,6 +43,57 @@ export const vmVolumes: Scenario = {
 
     expect(await partitionsOn(lab, VM.dataDisk)).toEqual({ ...added, 'u-scratch': undefined });
     expect(lab.vm.boots()).toBe(boots);
+  },
+};
+
+export const vmVolumeGrows: Scenario = {
+  name: 'vm-volume-grows',
+  title: 'a larger size keeps the data of a plain and of an encrypted volume, and they grow at the next boot',
+  on: WITH_VM,
+  async run(lab) {
+    const original = lab.file;
+    const declare = (volumes: object): void => {
+      lab.write(original);
+      editVm(lab, volumes, 'volumes');
+    };
+    // 1500 MB is no multiple of the encryption's sectors.
+    const vault = { ...VAULT, size: '1GiB', encryption: { ...ENCRYPTED.encryption, blockSize: 4096 } };
+    const plain = { ...ON_DATA_DISK, size: '500MiB' };
+    const files = [await volumeWithFile(lab, 'plain', plain)];
+    await volumeWithFile(lab, 'gap', plain);
+    files.push(await volumeWithFile(lab, 'sealed', vault));
+    const larger = { plain: { ...plain, size: '800MB' }, sealed: { ...vault, size: '1500MB' } };
+
+    declare({ ...larger, gap: plain });
+    expect((await lab.ichor('plan', 2)).text).toMatch(/u-plain cannot grow .* free between it and u-gap/);
+    declare({ plain, sealed: vault });
+    await lab.ichor('apply --yes');
+    await lab.ichor('wipe vm-1 gap --yes --confirm erase:vm-1/u-gap');
+    declare(larger);
+
+    expect((await lab.ichor('apply --yes')).text).toContain('at the next boot');
+    expect((await lab.ichor('status')).text).toContain('u-sealed grows at the next boot');
+    await lab.ichor('plan');
+    await lab.ichor('reboot vm-1 --yes');
+
+    const sizeOf = async (name: string): Promise<number> =>
+      Number(at(await specOf(lab, VM.name, 'runtime/VolumeStatuses.block.talos.dev', `u-${name}`), 'size'));
+    expect([await sizeOf('plain'), await sizeOf('sealed')].map((bytes) => Math.round(bytes / 1e6))).toEqual([
+      800, 1500,
+    ]);
+    for (const file of files) expect(await hasFile(lab, file)).toBe(true);
+    if (lab.isReal) {
+      const mounts = await lab.real.output('talosctl', '-n', addressOf(VM.name), 'mounts');
+      const gigabytes = (name: string): number =>
+        Number(new RegExp(`(\\S+)(?: +\\S+){3} +/var/mnt/${name}$`, 'm').exec(mounts)?.[1]);
+      expect(gigabytes('plain'), mounts).toBeGreaterThan(0.65);
+      expect(gigabytes('sealed'), mounts).toBeGreaterThan(1.3);
+    }
+    expect((await lab.ichor('status')).text).not.toContain('next boot');
+
+    lab.write(original);
+    await lab.ichor('apply --yes');
+    for (const name of ['plain', 'sealed']) await lab.ichor(`wipe vm-1 ${name} --yes --confirm erase:vm-1/u-${name}`);
   },
 };
 

@@ -25,6 +25,8 @@ type VolumesStep = NodeStep<
     isLast?: true;
     /** The ids of the volumes that are mounted at a path where the node declares none so far. */
     adds?: Texts;
+    /** The documents that get `grow`, because their volumes are smaller than their size. */
+    grows?: Texts;
   } & ReplacementArguments &
     MountArguments
 >;
@@ -112,7 +114,7 @@ function judge(step: VolumesStep, observation: Observation): Judgement {
 }
 
 function documentsOf({ args }: VolumesStep): VolumeDocuments {
-  return { documents: args.volumes, without: args.without };
+  return { documents: args.volumes, without: args.without, grows: args.grows };
 }
 
 type Phrase = (names: string) => string;
