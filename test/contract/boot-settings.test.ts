@@ -129,6 +129,19 @@ test('a setting needs no consent beside a move, which reboots the node', async (
   expect(result.outcomes.map(({ step }) => step.kind)).not.toContain('reboot-for-config');
 });
 
+test.each([
+  ['a wipe of EPHEMERAL', { volumes: { EPHEMERAL: { maxSize: '12GiB' } } }, '', ['erase:w-1/EPHEMERAL']],
+  ['a CNI migration', {}, '  cni: cilium\n', ['interrupt:pod-network', 'reboot:cp-1']],
+])('a setting needs no consent beside %s, which reboots the node', async (_, worker, cni, confirmed) => {
+  const after = file('v1.13.9', { ...worker, patches: [ENV] }).replace('  subnet:', `${cni}$&`);
+  const world = await edited(file('v1.13.9'), after, { confirmed });
+
+  const result = await world.apply();
+
+  expect(result, result.message).toMatchObject({ exit: 0, plan: { steps: [], differences: [] } });
+  expect(result.outcomes.map(({ step }) => step.kind)).toContain(cni === '' ? 'relayout-node' : 'reboot-for-cni');
+});
+
 test('a setting waits for the reboot of a later stage', async () => {
   const at = (talos: string, kubernetes: string, worker = {}) => file(talos, worker).replace('v1.36.3', kubernetes);
   const world = await edited(at('v1.13.9', 'v1.31.1'), at('v1.14.1', 'v1.33.4', { patches: [ENV] }), {

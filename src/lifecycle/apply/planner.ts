@@ -40,6 +40,7 @@ import {
   planNodeWrites,
   planReadBacks,
   planUnstaging,
+  rebootedAnyway,
   unknownOnOneNodeFirst,
   inconsistentDefaultsFindings,
   withClusterDefaults,
@@ -99,7 +100,10 @@ import { planWhatStays } from './what-stays.ts';
 import { cniLinkFindings } from './cni-links.ts';
 
 /** Adds steps to the draft or puts them in order, and returns what the user should know. */
-type Pass = (draft: Draft, versions: PlannedVersions) => readonly Finding[] | void;
+type Pass = (
+  draft: Draft,
+  known: PlannedVersions & { readonly rebooted: readonly string[] },
+) => readonly Finding[] | void;
 
 /** The planner passes, in order. Each pass sees the steps that earlier passes added. */
 const PASSES: readonly Pass[] = [
@@ -173,6 +177,11 @@ const PASSES: readonly Pass[] = [
 ];
 
 export function planCluster(given: PlanInput): Plan {
+  return planWith(given, []);
+}
+
+/** Only a finished draft shows which nodes are `rebooted` anyway, so it may have to be made again. */
+function planWith(given: PlanInput, rebooted: readonly string[]): Plan {
   const input = { ...given, observation: withClusterDefaults(given.observation) };
   const { cluster, observation, rendered } = input;
   const draft = draftOf(input);
@@ -192,8 +201,9 @@ export function planCluster(given: PlanInput): Plan {
   const move = planHouseMove(draft);
   if (move !== undefined) return move;
   const versions = planVersions(input, draft.barred);
-  for (const pass of PASSES) draft.findings.push(...(pass(draft, versions) ?? []));
-  return planOf(draft, versions.path);
+  for (const pass of PASSES) draft.findings.push(...(pass(draft, { ...versions, rebooted }) ?? []));
+  const found = rebooted.length === 0 ? rebootedAnyway(draft) : [];
+  return found.length > 0 ? planWith(given, found) : planOf(draft, versions.path);
 }
 
 function forEachNode(plan: (draft: Draft, node: NodeSpec) => readonly Finding[] | void): Pass {

@@ -49,6 +49,7 @@ export {
   admit,
   changesWithReboot,
   mayShareReboot,
+  rebootedAnyway,
   rebootingStepOf,
   requestRebootConsent,
   planConfigReboots,

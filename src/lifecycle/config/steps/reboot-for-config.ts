@@ -41,6 +41,7 @@ import {
   GO,
   isPlannedChange,
   pending,
+  traitsOf,
   wait,
   type Admission,
   type Judgement,
@@ -81,11 +82,14 @@ export const rebootForConfig = defineStep<RebootStep>({
   },
 });
 
-/** `lastTalos` has the nodes whose Talos version this run changes, in whatever stage. */
-export function planConfigReboots(
-  draft: Draft,
-  { lastTalos }: { readonly lastTalos?: ReadonlyMap<string, string> } = {},
-): void {
+interface OtherReboots {
+  /** The nodes whose Talos version this run changes, in whatever stage. */
+  readonly lastTalos?: ReadonlyMap<string, string>;
+  /** The result of `rebootedAnyway`. */
+  readonly rebooted?: readonly string[];
+}
+
+export function planConfigReboots(draft: Draft, { lastTalos, rebooted = [] }: OtherReboots = {}): void {
   const { cluster, observation } = draft.input;
   for (const node of cluster.nodes) {
     const observed = nodeIn(observation, node.name);
@@ -102,7 +106,9 @@ export function planConfigReboots(
     if (!isRepair && waitsForUpgradeReboot(draft, observed, lastTalos)) continue;
     const isAllowed =
       (shouldReboot || rebootsLater) &&
-      (sharesReboot(draft, node.name, differences) || requestRebootConsent(draft, node.name, differences));
+      (rebooted.includes(node.name) ||
+        sharesReboot(draft, node.name, differences) ||
+        requestRebootConsent(draft, node.name, differences));
     if (shouldReboot && isAllowed) planNode(draft, { node, observed, differences, isRepair });
   }
 }
@@ -120,6 +126,20 @@ export function mayShareReboot(
   if (confirmed?.has(`reboot:${node}`) === true) return false;
   if (reviewedSends === undefined) return isUnattended !== true;
   return differences.every(({ place = '' }) => reviewedSends.get(id)?.includes(place) === true);
+}
+
+/** These steps carry no setting, since a wrong one would keep a node down that has just lost its data or its pod network. */
+const REBOOTS_ALONE = ['relayout-node', 'erase-held-disk', 'reboot-for-cni'];
+
+/** The nodes of a finished draft whose settings wait for a consent, although another step reboots them. They get their own reboot without it. */
+export function rebootedAnyway(draft: Draft): readonly string[] {
+  return draft.steps.flatMap((step) => {
+    const seen = REBOOTS_ALONE.includes(step.kind) ? nodeIn(draft.input.observation, step.node ?? '') : undefined;
+    if (seen === undefined || traitsOf(step).isOnlyShown === true) return [];
+    const { node } = seen;
+    const left = changesWithReboot(seen).filter((difference) => !isPlannedChange(draft, node, difference));
+    return left.length > 0 && mayShareReboot(draft, { id: `reboot-for-config/${node}`, node }, left) ? node : [];
+  });
 }
 
 /** A move or a rename that can take these changes along. New subnets of etcd need the wait of their own step. */
