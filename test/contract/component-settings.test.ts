@@ -85,6 +85,14 @@ describe.each(['v1.13.9', 'v1.14.1'])('on Talos %s', (talos) => {
   });
 });
 
+test.each(['v1.13.9', 'v1.14.1'])('on Talos %s, an argument of kube-proxy comes with the last image', async (talos) => {
+  const world = await edited(file(talos, 'v1.33.4'), file(talos, 'v1.35.4', { cluster: { proxy: V } }), {
+    confirmed: ['sync:manifests'],
+  });
+
+  expect(await statesOf(world, 'kube-proxy', 'v')).toEqual(['1.33 -', '1.34 -', '1.35 3']);
+});
+
 test('the upgrade waits for the reboot that writes the file of a new argument', async () => {
   const patches = [
     server(

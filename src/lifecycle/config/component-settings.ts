@@ -16,6 +16,7 @@ import {
   kubernetesImages,
   type ImageComponent,
 } from '../../observe/machine-config/kubernetes-images.ts';
+import { SYNC_MANIFESTS } from '../core/consent/consent.ts';
 import { configOf, type Draft } from '../core/step/draft.ts';
 import { isRegistrationOnlyTaint, isSendable } from './config-differences.ts';
 
@@ -31,6 +32,7 @@ export function upgradeAwaitedBy(
     componentConfiguredBy(difference, config.differences) ?? readerOfFile(difference, config.differences);
   if (component === undefined || !changesVersion(draft, observed, component) || isDown(observed, component))
     return undefined;
+  if (component === 'kube-proxy' && draft.input.confirmed?.has(SYNC_MANIFESTS) !== true) return undefined;
   // These changes have an order of their own, and every version accepts them.
   if (isIssuerChange(difference) || isRegistrationOnlyTaint('controlplane', difference)) return undefined;
   return isReviewedEarlier(draft, observed.node, difference) ? undefined : component;

@@ -80,10 +80,7 @@ const COMPONENT_OF_KIND: Readonly<Record<string, ImageComponent>> = {
   KubeCredentialProviderConfig: 'kubelet',
 };
 
-/**
- * The component whose arguments, config files or mounts the difference changes. kube-proxy is left out: its DaemonSet gets image and arguments
- * together, from the manifest sync.
- */
+/** The component whose arguments, config files or mounts the difference changes. */
 export function componentConfiguredBy(
   difference: ConfigDifference,
   all: readonly ConfigDifference[],
@@ -94,10 +91,12 @@ export function componentConfiguredBy(
     const place: ImageLocation = IMAGE_LOCATIONS[component];
     const section = kind === 'v1alpha1' ? `${place.path.join('.')}.` : '';
     if (kind === 'v1alpha1' ? !path.startsWith(section) : kind !== place.kind) return false;
-    return PROGRAM_SETTING.test(path.slice(section.length)) || changesForm(component, all);
+    return (
+      PROGRAM_SETTING.test(path.slice(section.length)) || (component !== 'kube-proxy' && changesForm(component, all))
+    );
   };
   if (isKubernetesImage(difference)) return undefined;
-  return COMPONENT_OF_KIND[kind] ?? COMPONENTS.find((one) => one !== 'kube-proxy' && configures(one));
+  return COMPONENT_OF_KIND[kind] ?? COMPONENTS.find(configures);
 }
 
 /** True if the component's settings move between their document and v1alpha1 fields. Talos refuses a config with both, so all move at once. */
