@@ -218,6 +218,25 @@ test.each<[string, string, Change, RegExp]>([
     /^The config of w-1 .* If the fault began with that, run `ichor apply --prune`.* Otherwise ask `ichor doctor`\.$/,
   ],
   [
+    'no edit of the file that is not applied yet',
+    'kubelet-bad-setting',
+    all(
+      refused,
+      inside('wanted', { settings: undefined }),
+      differs([MAX_PODS, { change: 'changed' }]),
+      cluster({
+        pending: {
+          nodes: [{ name: 'w-1', settings: [placeOf(MAX_PODS)] }],
+          newNodes: [],
+          removedNodes: [],
+          newAddons: [],
+          changes: [],
+        },
+      }),
+    ),
+    /^(?!.*began with that)/,
+  ],
+  [
     'in the file with a secret, which only seems to differ',
     'kubelet-bad-setting',
     all(

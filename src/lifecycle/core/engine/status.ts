@@ -115,7 +115,9 @@ export class StatusReader {
 
   /** Diagnoses the cluster for a plan or a wait, from the evidence of `status`. Emits nothing, and leaves out backups and certificates. */
   async causes(signal: AbortSignal, known?: Planned): Promise<RunCauses> {
-    return runCausesOf(await this.#basics(signal, known));
+    const evidence = await this.#basics(signal, known);
+    // An edit that a plan has yet to apply has caused nothing.
+    return runCausesOf(known ? { ...evidence, pending: await this.#pendingEdits(known, false, signal) } : evidence);
   }
 
   /** Diagnoses a failed pod probe from all of the doctor's evidence. */
