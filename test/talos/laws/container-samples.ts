@@ -50,7 +50,7 @@ const KUBELET = [
   kubeletSetting('serializeImagePulls', [true, false]),
   kubeletSetting('imageGCHighThresholdPercent', [90, 95]),
   kubeletSetting('imageMaximumGCAge', ['168h', '72h']),
-  kubeletSetting('kubeReserved', [{ memory: '256Mi' }, { memory: '512Mi' }], String.raw`^Node\.allocatable\.memory`),
+  kubeletSetting('kubeReserved', [{ memory: '256Mi' }, { memory: '512Mi' }]),
   kubeletSetting('featureGates', [{ ImageVolume: true }, { ImageVolume: false }]),
   kubeletSetting('containerLogMaxSize', ['50Mi', '20Mi']),
   kubeletArgument('node-labels', ['zone=attic', 'zone=cellar'], String.raw`^Node\.labels\.zone`),

@@ -1,5 +1,16 @@
 /** The keys of a snapshot that change without any edit, each with its reason. */
 
+const OF_MEMORY = new RegExp(
+  [
+    String.raw`^Node\.\w+\.memory$`,
+    String.raw`^/proc/sys/fs/(file-max|epoll/max_user_watches|fanotify/max_user_marks)$`,
+    String.raw`^/proc/sys/(kernel/threads-max|vm/min_free_kbytes|net/ipv4/(tcp|udp)_mem)$`,
+    String.raw`^/proc/sys/user/max_(fanotify_marks|(cgroup|ipc|mnt|net|pid|time|uts)_namespaces)$`,
+    String.raw`^/sys/module/fuse/parameters/max_user_`,
+    String.raw`^KernelParamStatuses/.*(max_user_watches|max_user_namespaces)\.default$`,
+  ].join('|'),
+);
+
 export const NOISE: readonly (readonly [keys: RegExp, reason: string])[] = [
   [/[/ ](veth|cni0)/, 'links of pods come and go with the pods'],
   [
@@ -19,10 +30,8 @@ export const NOISE: readonly (readonly [keys: RegExp, reason: string])[] = [
     /^EthernetStatuses\/vlan-iot\.linkState$/,
     'Talos reads it only at a change, and may do so before the new link is up',
   ],
-  [
-    /fanotify_marks$|fanotify\/max_user_marks$|fuse\/parameters\/max_user_/,
-    'the kernel derives them from its free memory at each boot',
-  ],
+  [OF_MEMORY, 'the kernel derives them from its free memory, which differs a little from boot to boot'],
+  [/\/kernel\/bootloader_(type|version)$/, 'the boot after the install is a kexec, and the later ones are not'],
   [/^Node\.annotations\.ichor\.dev\/aftereffects$/, "it is Ichor's record of what the run announced"],
   [/^kubelet\.staticPodURL$/, 'Talos serves static pods on a random port'],
   [

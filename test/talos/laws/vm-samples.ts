@@ -5,7 +5,7 @@ import { document, sample, sysctl, sysfs, type Sample } from './sample.ts';
 const machine = (fields: object): object => ({ machine: fields });
 
 const CARD = `enx${macOf(VM.name).replaceAll(':', '')}`;
-const HUGE_PAGES = /hugepages|^Node\.allocatable\.memory/;
+const HUGE_PAGES = /hugepages/;
 
 const KERNEL_VALUES = [
   sysctl('vm.nr_hugepages', ['64', '32'], HUGE_PAGES),
@@ -23,7 +23,7 @@ const KERNEL_VALUES = [
   sysctl('net.core.default_qdisc', ['fq', 'pfifo_fast'], /^qdisc|sch_fq/),
   sysctl('net.ipv4.tcp_congestion_control', ['bbr', 'reno'], /tcp_bbr|tcp_\w+_congestion_control/),
   sysctl('net.ipv4.neigh.default.gc_thresh3', ['16384', '32768']),
-  sysfs('kernel.mm.transparent_hugepage.enabled', ['madvise', 'never'], /min_free_kbytes/),
+  sysfs('kernel.mm.transparent_hugepage.enabled', ['madvise', 'never']),
   sysfs('kernel.mm.transparent_hugepage.defrag', ['defer', 'never']),
   sysfs('kernel.mm.ksm.pages_to_scan', ['200', '400']),
   sysfs('block.sda.queue.read_ahead_kb', ['1024', '512']),
