@@ -149,7 +149,9 @@ const RULE_BY_ID = new Map(RULES.map((rule) => [rule.id, rule]));
 
 /** The names of the failed checks that only repeat one of these causes. */
 export function restatedChecks(causes: readonly Cause[], conditions: readonly Condition[]): ReadonlySet<string> {
-  const isRestated = ({ name, nodes: failing = [] }: Condition): boolean => {
+  const isRestated = ({ name, state, nodes: failing = [] }: Condition): boolean => {
+    // What a rule knows of a feature only makes its check wait, so a failure of that check is another fault.
+    if (state === 'failed' && name.startsWith('feature-')) return false;
     const stating = causes.filter(({ rule }) => RULE_BY_ID.get(rule)?.restates?.includes(name));
     return (
       stating.length > 0 &&
@@ -190,6 +192,7 @@ function explains(cause: RuleDetection, effect: RuleDetection): boolean {
 
 /** True if `effect` is the failed check that reports the same fault. */
 function restates(cause: RuleDetection, { rule, subject = '' }: RuleDetection): boolean {
+  if (subject.startsWith('feature-')) return false;
   return rule.component === 'health' && cause.rule.restates?.includes(subject) === true;
 }
 

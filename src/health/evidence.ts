@@ -15,6 +15,7 @@ import type { Conflict } from '../observe/inventory/binding.ts';
 import type { MissingObject } from '../kubernetes/bootstrap-manifests.ts';
 import type { ObjectReadings, ProbeResult, UnavailableApi } from './object-evidence.ts';
 import type { VersionOwner } from '../kubernetes/version-owners.ts';
+import type { StorageState } from '../kubernetes/gates/storage.ts';
 import type { PendingEdits } from './pending-edits.ts';
 import type { SecondArgoCd } from '../kubernetes/addons/second-argocd.ts';
 
@@ -316,6 +317,8 @@ export interface KubernetesEvidence extends Partial<ObjectReadings> {
   readonly ciliumReplacesKubeProxy: boolean;
   /** Cilium masquerades and routes in BPF, past the host's network stack. */
   readonly ciliumBypassesHost?: true;
+  /** Absent if it could not be read. */
+  readonly storage?: StorageState;
   readonly unavailableApis?: readonly UnavailableApi[];
   /** The workloads of all namespaces that lack ready pods. */
   readonly unreadyWorkloads?: readonly UnreadyWorkload[];

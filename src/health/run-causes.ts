@@ -41,9 +41,13 @@ const UNFINISHED_WORK = new Set([
   'kubernetes-upgrade-unfinished',
 ]);
 
+/** Storage holds up only the gate, whose wait quotes it. */
+const OF_STORAGE = new Set(['storage-unavailable', 'longhorn-disk-full']);
+
 /** A failed check only repeats what the run waits for, unless it quotes a problem that a node reports. */
 export function isObstacle({ severity, rule, subject }: Cause): boolean {
-  return severity === 'error' && !UNFINISHED_WORK.has(rule) && (rule !== 'check-fails' || subject === 'no-diagnostics');
+  if (UNFINISHED_WORK.has(rule) || OF_STORAGE.has(rule)) return false;
+  return severity === 'error' && (rule !== 'check-fails' || subject === 'no-diagnostics');
 }
 
 /** True if the cause is one of the whole cluster, or if it or one of its consequences is on one of the nodes. */

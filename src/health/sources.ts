@@ -15,7 +15,7 @@ export const SOURCE_TITLES: Readonly<Record<Source, string>> = {
   observation: 'the facts of the nodes, the plan and the health checks',
   symptoms: 'the failures that Talos itself reports',
   'node-state': "the nodes' links, addresses, config, memory and failing controllers, and the size of etcd",
-  'system-workloads': 'the workloads of kube-system, APIServices and certificate requests',
+  'system-workloads': 'the workloads of kube-system, APIServices, certificate requests and replicated storage',
   upkeep: 'backups and certificates',
   logs: 'the logs of the nodes',
   connections: "the nodes' routes, name servers, TCP connections and free disk space",

@@ -1,14 +1,16 @@
 /** A rolling wipe keeps a replica of each Longhorn volume, and its advice lets it finish. */
 import { describe, expect, test } from 'vitest';
 import { createMemo } from '../../src/base/once.ts';
+import type { Cause } from '../../src/health/diagnose.ts';
 import { readLonghorn } from '../../src/kubernetes/gates/longhorn-disks.ts';
 import type { ObjectAddress, ObjectServer } from '../../src/kubernetes/port.ts';
 import { convergeUnattended } from '../../src/lifecycle/apply/converge-operation.ts';
 import type { Operation } from '../../src/lifecycle/core/runner/operation.ts';
 import { operations } from '../../src/lifecycle/subjects.ts';
 import { definition } from '../../src/sim/cluster/stand-ins.ts';
+import type { Finding } from '../../src/spec/finding.ts';
 import { fileOf } from '../support/cluster-shape.ts';
-import { operatorWorld, type OperatorWorld } from '../support/example-world.ts';
+import { operatorWorld, type NodeWork, type OperatorWorld } from '../support/example-world.ts';
 import { saveWorld } from '../support/saved-world.ts';
 
 const NODES = ['cp-1', 'cp-2', 'cp-3'];
@@ -88,17 +90,108 @@ async function remove(objects: ObjectServer, address: ObjectAddress): Promise<vo
 async function follow(world: OperatorWorld, advice: string): Promise<void> {
   const commands = [
     ...advice.matchAll(
-      /^ +`kubectl -n longhorn-system (?:patch|delete) (\w+)\.longhorn\.io (\S+)(?: --type merge -p '(.*)')?`$/gm,
+      /`kubectl -n longhorn-system (?:patch|delete) (\w+)\.longhorn\.io ([^`]+?)(?: --type merge -p '([^']*)'| --ignore-not-found)?`/g,
     ),
   ];
   expect(commands.length, advice).toBeGreaterThan(0);
-  for (const [, plural = '', name = '', patch] of commands)
-    await world.withKubernetes<unknown>(({ objects }) =>
-      patch === undefined
-        ? remove(objects, { ...API, plural, name })
-        : objects.merge({ ...API, plural, name }, JSON.parse(patch), {}),
-    );
+  for (const [, plural = '', names = '', patch] of commands)
+    for (const name of names.split(' '))
+      await world.withKubernetes<unknown>(({ objects }) =>
+        patch === undefined
+          ? remove(objects, { ...API, plural, name })
+          : objects.merge({ ...API, plural, name }, JSON.parse(patch), {}),
+      );
 }
+
+const hintsOf = (findings: readonly Finding[] = []): string =>
+  findings.flatMap(({ rule, hint }) => (/^(replicas-wiped|longhorn-manual-step)$/.test(rule) ? hint : [])).join('\n');
+
+async function storageCauses(world: OperatorWorld): Promise<readonly Cause[]> {
+  await world.clock.advance(60_000);
+  return (await world.status()).causes.filter(({ rule }) => /^(storage-|longhorn-|check-)/.test(rule));
+}
+
+/** The same cluster with a file that has no change. */
+async function unchanged(options: Parameters<typeof open>[1] = {}): Promise<OperatorWorld> {
+  const inside = await open('u-longhorn', options);
+  await longhornOf(inside);
+  const confirmed = NODES.map((node) => `erase:${node}/u-longhorn`);
+  return operatorWorld(fileWith(CHANGES['u-longhorn'][0]), { inside, confirmed });
+}
+
+/** Wipes the disk of cp-1, and then gives the volume this state. Returns the advice of the wipe's plan. */
+async function wipeFirst(world: OperatorWorld, state: string): Promise<string> {
+  const { exit, message, plan } = await run(world, wipe('cp-1'));
+  expect(exit, message).toBe(0);
+  await world.withKubernetes(({ objects }) =>
+    objects.merge({ ...API, plural: 'volumes', name: 'photos' }, { status: { state } }, {}),
+  );
+  return hintsOf(plan?.findings);
+}
+
+/** Each view's advice for a disk that is wiped already. */
+const ADVISERS: Record<string, (world: OperatorWorld, planned: string) => Promise<string>> = {
+  'the plan of the wipe': async (_, planned) => planned,
+  'the next plan': async (world) => hintsOf((await world.plan()).plan.findings),
+  'the doctor': async (world) => (await storageCauses(world)).map(({ remedy }) => remedy).join('\n'),
+  async 'the wait of a reboot'(inside) {
+    const stop = new AbortController();
+    let advice = '';
+    const world = await operatorWorld(fileWith(CHANGES['u-longhorn'][0]), {
+      inside,
+      onEvent(event) {
+        if (event.kind !== 'step-progress' || !event.message.includes('kubectl -n longhorn')) return;
+        advice = event.message;
+        stop.abort();
+      },
+    });
+    await world.work({ verb: 'reboot', node: 'cp-2' } as NodeWork, stop.signal);
+    return advice;
+  },
+};
+
+test.each(Object.keys(ADVISERS))('the commands of %s register a wiped disk again', async (adviser) => {
+  const world = await unchanged();
+  const planned = await wipeFirst(world, 'attached');
+
+  expect(await storageCauses(world)).toMatchObject([
+    { rule: 'storage-degraded', severity: 'warning' },
+    { rule: 'longhorn-disk-broken', severity: 'warning', nodes: ['cp-1'], summary: expect.stringContaining(REASON) },
+  ]);
+  await follow(world, (await ADVISERS[adviser]?.(world, planned)) ?? '');
+
+  expect([await soundReplicas(world), await storageCauses(world)]).toEqual([3, []]);
+});
+
+test.each(['attached', 'detached'])(
+  'a volume without a replica is a fault while %s, but fails no run',
+  async (state) => {
+    const world = await unchanged({ replicas: 1 });
+    const planned = await wipeFirst(world, state);
+    const causes = await storageCauses(world);
+    const advice = [planned, hintsOf((await world.plan()).plan.findings), JSON.stringify(causes)];
+
+    expect(causes[0]).toMatchObject({ rule: 'storage-unavailable', severity: 'error', fails: 'status' });
+    for (const text of advice) expect(text).toMatch(/^(?!.*delete replicas).*Delete no replica/s);
+    expect(await world.apply()).toMatchObject({ exit: 0, message: expect.stringContaining('Longhorn volume photos') });
+  },
+);
+
+test.each(['plan', 'doctor'])('after a removal, the commands of the %s leave Longhorn healthy', async (adviser) => {
+  const before = await unchanged({ state: 'attached' });
+  const inside = await operatorWorld(fileWith(CHANGES['u-longhorn'][0]), { inside: before });
+  const request = { askConsent: async () => true };
+  const removal = operations.remove({ node: 'cp-3' });
+  const { exit, message, plan } = await inside.using((one) => one.run(removal, request, new AbortController().signal));
+  const world = await operatorWorld(fileWith(CHANGES['u-longhorn'][0], 2), { inside });
+  const causes = await storageCauses(world);
+
+  expect(exit, message).toBe(0);
+  expect(causes.map(({ rule }) => rule)).toEqual(['storage-degraded', 'longhorn-node-gone']);
+  await follow(world, adviser === 'plan' ? hintsOf(plan?.findings) : causes.map(({ remedy }) => remedy).join('\n'));
+
+  expect([await soundReplicas(world), await storageCauses(world)]).toEqual([2, []]);
+});
 
 describe.each<Wiped>(['EPHEMERAL', 'u-longhorn'])('a rolling wipe of %s', (wiped) => {
   test('names a detached volume, and waits for each disk and for the last replica', async () => {

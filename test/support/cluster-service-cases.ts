@@ -88,6 +88,15 @@ const probed = (fires: string, quiet: string): readonly Change[] =>
 const peer = (state: string, name = 'cp-1') => ({ name, state, endpoint: '' });
 const RELOAD = '[ERROR] plugin/reload: Corefile changed but reload failed';
 const WATCH = 'Failed to watch *v1.Service: Unauthorized';
+const ceph = (isOutage: boolean): Change =>
+  kube({
+    storage: { troubles: [{ gate: 'ceph', namespace: 'a', name: 'b', text: 'it is ill', quotes: [], isOutage }] },
+  });
+const longhornDisk = (part: object): Change => {
+  const disk = { node: 'w-1', path: '/var/mnt/longhorn', name: 'one', namespace: 'a', spec: {}, replicas: [], ...part };
+  return kube({ storage: { troubles: [], longhorn: { disks: [disk], volumes: [] } } });
+};
+const notReadyFor = (reason: string) => ({ notReady: { reason, message: reason } });
 
 export const CLUSTER_SERVICE_CASES: Readonly<Record<string, readonly Change[]>> = {
   'manifest-object-missing': [
@@ -317,6 +326,11 @@ export const CLUSTER_SERVICE_CASES: Readonly<Record<string, readonly Change[]>> 
     1450,
     1350,
   ),
+  'storage-unavailable': each(ceph, true, false),
+  'storage-degraded': each(ceph, false, true),
+  'longhorn-disk-broken': each(longhornDisk, notReadyFor('DiskFilesystemChanged'), notReadyFor('NodeNotReady')),
+  'longhorn-disk-full': each<object>(longhornDisk, { whyFull: 'no room' }, {}),
+  'longhorn-node-gone': each<object>(longhornDisk, { isNodeGone: true }, notReadyFor('NodeNotReady')),
   'pod-traffic-fails': probed('pod:cp-1', 'large:cp-1'),
   'pod-transfers-stall': probed('large:cp-1', 'pod:cp-1'),
   'service-traffic-fails': probed('service', 'dns'),

@@ -20,6 +20,7 @@ export const PROBLEMS = {
   NodeNotReady: 'A node answers, but its Kubernetes Node is not Ready.',
   CheckFailed: 'A health check of `ichor status` fails.',
   EtcdNearlyFull: 'The database of an etcd member is near its quota.',
+  StorageUnhealthy: 'Replicated storage is unavailable or full, or lacks redundancy.',
   GitOpsNotInSync: 'Argo CD or Flux cannot sync.',
   RunUnfinished: 'A run has stopped halfway.',
   ProblemFound: 'A health rule finds an error that no other alert covers.',
@@ -77,6 +78,7 @@ export function canResolveProblem(
   if (name === 'BackupOld') return result.backups.kind === 'read';
   if (name === 'EtcdNearlyFull')
     return result.evidence.nodes.some((one) => one.name === node && one.etcd !== undefined);
+  if (name === 'StorageUnhealthy') return result.evidence.kubernetes?.storage !== undefined && result.run === undefined;
   if (name === 'GitOpsNotInSync') return isSyncFaultOver(result, subject);
   if (['RunUnfinished', 'ProblemFound'].includes(name)) return isUp && result.evidence.kubernetes !== undefined;
   if (name === 'NodeNotReady') return isUp && seen?.facts.kubernetesNode.kind === 'read';
@@ -162,6 +164,10 @@ const ALERTS: Readonly<Record<string, PollProblem['name']>> = {
   'backup-old': 'BackupOld',
   'backups-unreadable': 'BackupsUnreadable',
   'etcd-nearly-full': 'EtcdNearlyFull',
+  'storage-unavailable': 'StorageUnhealthy',
+  'storage-degraded': 'StorageUnhealthy',
+  'longhorn-disk-broken': 'StorageUnhealthy',
+  'longhorn-disk-full': 'StorageUnhealthy',
   'run-unfinished': 'RunUnfinished',
   'cni-migration-unfinished': 'RunUnfinished',
   'kubernetes-upgrade-unfinished': 'RunUnfinished',
@@ -182,13 +188,16 @@ function causeProblems(
   return (nodes.length === 0 ? [undefined] : nodes).map((node) => ({
     name,
     node,
-    subject: name === 'ProblemFound' ? rule : subject,
+    subject:
+      name === 'ProblemFound' ? rule : name === 'StorageUnhealthy' ? [rule, subject ?? []].flat().join('/') : subject,
     cause: rule,
     severity: isAdvisory ? 'warning' : 'critical',
     summary,
     fix: name === 'BackupOld' ? `ichor backup --file ${file}` : remedy,
     isPlanned:
-      isHeld || (result.run !== undefined && ['ProblemFound', 'BundleOutdated', 'RunUnfinished'].includes(name)),
+      isHeld ||
+      (result.run !== undefined &&
+        ['ProblemFound', 'BundleOutdated', 'RunUnfinished', 'StorageUnhealthy'].includes(name)),
   }));
 }
 

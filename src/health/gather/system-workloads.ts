@@ -1,5 +1,6 @@
 /** Reads the cheap Kubernetes evidence: a fixed number of lists. */
 import { optional } from '../../base/record.ts';
+import { readStorage } from '../../kubernetes/gates/storage.ts';
 import type { KubernetesSession, LiveObject } from '../../kubernetes/port.ts';
 import { textAt } from '../../talos/effective/accessors.ts';
 import { readDnsPlacement } from '../dns-placement.ts';
@@ -40,7 +41,7 @@ const namespace = 'kube-system';
 /** Leaves pods, events and budgets empty, since they belong to a separate source. */
 export async function readSystemWorkloads(source: KubernetesReading, dns?: ClusterDns): Promise<KubernetesEvidence> {
   const { session, signal } = source;
-  const [nodes, requests, deployments, daemonSets, apis, found] = await Promise.all([
+  const [nodes, requests, deployments, daemonSets, apis, found, storage] = await Promise.all([
     emptyOnFailure(source, 'Nodes', session.nodes({ signal })),
     emptyOnFailure(source, 'certificatesigningrequests', readAwaitedCertificates(session, signal, source.silentNodes)),
     emptyOnFailure(source, 'deployments', session.deployments({ namespace }, { signal })),
@@ -49,6 +50,7 @@ export async function readSystemWorkloads(source: KubernetesReading, dns?: Clust
       .catch((reason: unknown) => void source.onUnread('daemonsets', reason)),
     listAll(source, 'apiregistration.k8s.io/v1', 'apiservices'),
     readWorkloads(session.objects, signal, dns).catch((reason: unknown) => void source.onUnread('workloads', reason)),
+    readStorage(session.objects, { signal }).catch((reason: unknown) => void source.onUnread('storage', reason)),
   ]);
   const { servers, ...workloads } = found ?? { servers: [] };
   const dnsPlacement = await readDnsPlacement(session.objects, servers, nodes, signal).catch(
@@ -66,6 +68,7 @@ export async function readSystemWorkloads(source: KubernetesReading, dns?: Clust
     })),
     ...workloads,
     ...optional('dnsPlacement', dnsPlacement),
+    ...optional('storage', storage),
     pods: [],
     events: [],
     tightBudgets: [],

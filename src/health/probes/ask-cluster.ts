@@ -54,7 +54,9 @@ export async function askClusterProbe(
   }
 }
 
-function judgeLonghorn(nodes: readonly LonghornNode[]): ProbeAnswer {
+/** A removed node never becomes Ready again, and has a rule of its own. */
+function judgeLonghorn(all: readonly LonghornNode[]): ProbeAnswer {
+  const nodes = all.filter(({ conditions }) => conditions.every(({ reason }) => reason !== 'KubernetesNodeGone'));
   if (nodes.length === 0) return waits('Longhorn has no nodes yet');
   for (const { name, conditions, disks } of nodes) {
     const notReady = conditions.find(({ type, status }) => type === 'Ready' && status !== 'True');
@@ -64,7 +66,9 @@ function judgeLonghorn(nodes: readonly LonghornNode[]): ProbeAnswer {
       .find(({ type, status }) => type === 'Ready' && status !== 'True');
     if (broken?.message) return waits(`Longhorn cannot use a disk of ${name}: "${broken.message.trim()}"`);
     const full = disks.find((disk) => !isTrue(disk.conditions, 'Schedulable'));
-    if (full !== undefined) return waits(`Longhorn does not schedule volumes on ${full.path} of ${name}`);
+    const why = full?.conditions.find(({ type }) => type === 'Schedulable')?.message.trim();
+    if (full !== undefined)
+      return waits(`Longhorn does not schedule volumes on ${full.path} of ${name}${why ? `: "${why}"` : ''}`);
   }
   const disks = nodes.flatMap((node) => node.disks).length;
   return disks === 0

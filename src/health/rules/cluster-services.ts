@@ -47,6 +47,11 @@ import { kernelRepeatsError } from './machines/kernel-repeats-error.ts';
 import { podRepeatsError } from './objects/pod-repeats-error.ts';
 import { dnsForwardFails } from './objects/dns-forward-fails.ts';
 import { cniConfigLeftOver } from './traffic/cni-config-left-over.ts';
+import { storageUnavailable } from './storage/storage-unavailable.ts';
+import { storageDegraded } from './storage/storage-degraded.ts';
+import { longhornDiskBroken } from './storage/longhorn-disk-broken.ts';
+import { longhornDiskFull } from './storage/longhorn-disk-full.ts';
+import { longhornNodeGone } from './storage/longhorn-node-gone.ts';
 
 export const CLUSTER_SERVICE_RULES: readonly Rule[] = [
   manifestObjectMissing,
@@ -96,4 +101,9 @@ export const CLUSTER_SERVICE_RULES: readonly Rule[] = [
   dnsForwardFails,
   cniConfigLeftOver,
   probeNotRun,
+  storageUnavailable,
+  storageDegraded,
+  longhornDiskBroken,
+  longhornDiskFull,
+  longhornNodeGone,
 ];

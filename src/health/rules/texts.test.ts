@@ -128,7 +128,12 @@ const MESSAGES: Readonly<Record<string, readonly (readonly [rule: string, messag
     ['proxmox-content-type', "storage does not support content type 'import'"],
     ['proxmox-content-type', "local:a: content type 'images' is not available on storage 'b'"],
   ],
-  "Longhorn's manager": [['iscsi-missing', 'please make sure you have iscsiadm/open-iscsi installed on the host']],
+  "Longhorn's manager": [
+    ['iscsi-missing', 'please make sure you have iscsiadm/open-iscsi installed on the host'],
+    ['longhorn-disk-broken', "Disk a(/b) on node c is not ready: record diskUUID doesn't match the one on the disk"],
+    ['longhorn-disk-full', 'Disk a (/b) on the node c is not schedulable for more replica; d'],
+    ['longhorn-node-gone', 'could not delete node a with node ready condition is False, reason is KubernetesNodeGone'],
+  ],
   'public reports': REPORTED_MESSAGES.flatMap(({ line, rules }) => rules.map((id) => [id, line] as const)),
   QEMU: [['kvm-missing', 'Could not access KVM kernel module: No such file or directory']],
   glibc: [['cpu-too-old', 'Fatal glibc error: CPU does not support x86-64-v2']],

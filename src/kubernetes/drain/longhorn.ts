@@ -1,7 +1,7 @@
 /** The replica locations of Longhorn volumes (longhorn/longhorn-manager k8s/pkg/apis/longhorn/v1beta2: Volume, Replica, Node). */
 import { cleanPath } from './pods.ts';
-import type { Fields } from '../../base/record.ts';
-import { map, objects, text } from '../objects.ts';
+import { optional, type Fields } from '../../base/record.ts';
+import { map, number, objects, text } from '../objects.ts';
 import type { LiveObject } from '../port.ts';
 
 /** A disk of Longhorn: a folder or device on a node. */
@@ -17,6 +17,8 @@ export interface LonghornDisk extends ReplicaPlace {
   readonly spec: Fields;
   /** Longhorn's own words, if the disk is not Ready. */
   readonly notReady?: { readonly reason: string; readonly message: string };
+  /** Longhorn's own words, if the disk has no room for another replica. */
+  readonly whyFull?: string;
   /** The Kubernetes Node was deleted. */
   readonly isNodeGone: boolean;
   /** The names of its Replica objects, complete or not, and of their volumes. */
@@ -37,8 +39,15 @@ export interface ReplicatedVolume {
   readonly id?: string;
   /** It is detached, and does not ask for a rebuild in that state. */
   readonly isIdle?: boolean;
+  /** The number of replicas that it should have. */
+  readonly wanted?: number;
   /** The replicas that hold a complete copy. */
   readonly replicas: readonly Replica[];
+}
+
+export interface Longhorn {
+  readonly disks: readonly LonghornDisk[];
+  readonly volumes: readonly ReplicatedVolume[];
 }
 
 export function replicatedVolumes(
@@ -57,6 +66,7 @@ export function replicatedVolumes(
     return {
       name: claim === '' ? name : `${name} (claim ${text(user, 'namespace') ?? ''}/${claim})`,
       id: name,
+      ...optional('wanted', number(map(volume, 'spec'), 'numberOfReplicas')),
       isIdle:
         text(map(volume, 'status'), 'state') !== 'attached' &&
         text(map(volume, 'spec'), 'offlineRebuilding') !== 'enabled',
@@ -95,7 +105,8 @@ export function longhornDisks(nodes: readonly LiveObject[], replicas: readonly L
       const held = replicas
         .filter((replica) => liesOn(map(replica, 'spec'), place))
         .map((replica) => ({ name: replica.metadata.name, volume: text(map(replica, 'spec'), 'volumeName') ?? '' }));
-      return { ...place, name, namespace, spec, isNodeGone, replicas: held, ...(notReady && { notReady }) };
+      const state = { isNodeGone, ...(notReady && { notReady }), ...optional('whyFull', whyFull(own)) };
+      return { ...place, name, namespace, spec, replicas: held, ...state };
     });
   });
 }
@@ -105,6 +116,13 @@ function whyNotReady(status: Fields): LonghornDisk['notReady'] {
   if (ready['status'] === 'True') return undefined;
   const reason = text(ready, 'reason') ?? '';
   return { reason, message: text(ready, 'message')?.trim() || reason || 'it has no status yet' };
+}
+
+function whyFull(status: Fields): string | undefined {
+  const full = objects(status['conditions']).find(
+    ({ type, status: state, reason }) => type === 'Schedulable' && state === 'False' && reason === 'DiskPressure',
+  );
+  return full && (text(full, 'message')?.trim() || 'DiskPressure');
 }
 
 /** The disk itself is wiped or unreadable. One that is not Ready only because of its node may hold sound data. */

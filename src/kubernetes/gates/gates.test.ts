@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { EMPTY_KUBERNETES } from '../../../test/support/empty-kubernetes.ts';
 import type { LiveObject } from '../port.ts';
 import { describeRegression, type WorkloadSnapshot } from './as-before.ts';
-import { whyStorageWaits } from './storage.ts';
+import { readStorage, STORAGE_GATES, whyStorageWaits } from './storage.ts';
 
 const live = (parts: Readonly<Record<string, unknown>>): LiveObject => ({
   apiVersion: 'v1',
@@ -57,6 +57,48 @@ describe('whether storage can tolerate losing a node', () => {
     ],
   ])('%s', async (_, found, expected) => {
     expect(await found).toBe(expected);
+  });
+});
+
+describe('what the views of health read', () => {
+  const said = (health: string, details: object): LiveObject => live({ status: { ceph: { health, details } } });
+  const warns = (code: string, message = code): LiveObject =>
+    said('HEALTH_WARN', { [code]: { message, severity: 'HEALTH_WARN' } });
+  const database = (status: object): LiveObject => live({ spec: { instances: 2 }, status });
+  const unscheduled = [{ type: 'Scheduled', status: 'False', message: 'insufficient storage' }];
+
+  test.each<readonly [string, LiveObject, boolean | undefined, ...string[]]>([
+    ['cephclusters', said('HEALTH_ERR', { OSD_FULL: { message: '1 full osd(s)' } }), true, '1 full osd(s)'],
+    ['cephclusters', said('HEALTH_ERR', { error: { message: 'timed out', severity: 'Urgent' } }), true, 'timed out'],
+    ['cephclusters', warns('PG_AVAILABILITY'), true, 'PG_AVAILABILITY'],
+    ['cephclusters', warns('POOL_FULL'), true, 'POOL_FULL'],
+    ['cephclusters', warns('OSDMAP_FLAGS', 'pauserd,pausewr flag(s) set'), true, 'pauserd,pausewr flag(s) set'],
+    ['cephclusters', warns('OSDMAP_FLAGS', 'noout flag(s) set'), false, 'noout flag(s) set'],
+    ['cephclusters', warns('OSD_NEARFULL'), false, 'OSD_NEARFULL'],
+    ['cephclusters', warns('PG_DEGRADED'), false, 'PG_DEGRADED'],
+    ['cephclusters', warns('RECENT_CRASH'), undefined],
+    ['cephclusters', warns('PG_NOT_DEEP_SCRUBBED'), undefined],
+    ['volumes', live({ status: { robustness: 'faulted' } }), true],
+    ['volumes', live({ status: { robustness: 'degraded', conditions: unscheduled } }), false, 'insufficient storage'],
+    ['clusters', database({ readyInstances: 0, phase: 'Not enough disk space' }), true, 'Not enough disk space'],
+    ['clusters', database({ readyInstances: 0, phase: 'Setting up primary' }), false, 'Setting up primary'],
+    ['clusters', database({ readyInstances: 1 }), false],
+  ])('%s %j closes the gate exactly if it is a trouble', async (plural, object, isOutage, ...quotes) => {
+    const objects = {
+      ...EMPTY_KUBERNETES.objects,
+      apiVersions: async () => STORAGE_GATES.map(({ apiVersion }) => apiVersion),
+      list: async (of: { readonly plural: string }) => (of.plural === plural ? [object] : []),
+    };
+    const { troubles } = await readStorage(objects, {});
+
+    expect(troubles).toMatchObject(isOutage === undefined ? [] : [{ isOutage, quotes }]);
+    expect(await why(plural, object)).toBe(troubles[0]?.text);
+  });
+
+  test('a cluster without such storage is only asked for its APIs', async () => {
+    const objects = { ...EMPTY_KUBERNETES.objects, apiVersions: async () => ['v1'], list: () => expect.unreachable() };
+
+    expect(await readStorage(objects, {})).toEqual({ troubles: [] });
   });
 });
 

@@ -1,47 +1,112 @@
 /**
- * Checks whether replicated storage and databases can lose another node, before a node goes down and after it is back. Reads their own status
- * objects, and waits for any recovery.
+ * Reads the status objects of replicated storage and databases. The gate around a disruption waits for every trouble, and the health rules report
+ * the same ones.
  */
+import type { Longhorn } from '../drain/longhorn.ts';
 import { map, number, objects as records, text } from '../objects.ts';
 import type { KubernetesCallOptions, LiveObject, ObjectServer } from '../port.ts';
-import { readLonghorn, whyDiskNotReady } from './longhorn-disks.ts';
+import { LONGHORN_API, readLonghorn, whyDiskNotReady } from './longhorn-disks.ts';
+
+interface Verdict {
+  /** Stays the same while the trouble lasts. */
+  readonly text: string;
+  /** The storage's own words, which may hold changing figures. */
+  readonly quotes: readonly string[];
+  /** Data cannot be read or written. Otherwise the storage only cannot lose another node. */
+  readonly isOutage: boolean;
+}
+
+export interface StorageTrouble extends Verdict {
+  /** `longhorn`, `ceph` or `cnpg` */
+  readonly gate: string;
+  readonly namespace: string;
+  readonly name: string;
+}
+
+export interface StorageState {
+  readonly troubles: readonly StorageTrouble[];
+  readonly longhorn?: Longhorn;
+}
 
 interface StorageGate {
   readonly name: string;
   readonly apiVersion: string;
   readonly plural: string;
-  /** The problem; undefined when all is well. */
-  judge(object: LiveObject): string | undefined;
+  /** Undefined when all is well. */
+  judge(object: LiveObject): Verdict | undefined;
 }
 
 export const STORAGE_GATES: readonly StorageGate[] = [
-  { name: 'longhorn', apiVersion: 'longhorn.io/v1beta2', plural: 'volumes', judge: judgeLonghorn },
+  { name: 'longhorn', apiVersion: LONGHORN_API, plural: 'volumes', judge: judgeLonghorn },
   { name: 'ceph', apiVersion: 'ceph.rook.io/v1', plural: 'cephclusters', judge: judgeCeph },
   { name: 'cnpg', apiVersion: 'postgresql.cnpg.io/v1', plural: 'clusters', judge: judgePostgres },
 ];
 
-/** Up to three reasons to wait. Undefined if all is healthy, or no such storage is installed. */
-export async function whyStorageWaits(
+type GateOptions = KubernetesCallOptions & { readonly skips?: (gate: string) => boolean };
+
+/** For a gate. It lists every kind whatever discovery says, and reads Longhorn's disks only to explain a troubled volume. */
+export async function readGatedStorage(
   server: ObjectServer,
-  { skips = () => false, ...options }: KubernetesCallOptions & { readonly skips?: (gate: string) => boolean },
-): Promise<string | undefined> {
+  { skips = () => false, ...options }: GateOptions,
+): Promise<StorageState> {
   const gates = STORAGE_GATES.filter(({ name }) => !skips(name));
-  const lists = await Promise.all(gates.map(({ apiVersion, plural }) => server.list({ apiVersion, plural }, options)));
-  const reasons = lists.flatMap((found, index) => found.flatMap((object) => gates[index]?.judge(object) ?? []));
-  const more = reasons.length > 3 ? ` and ${reasons.length - 3} more` : '';
-  if (reasons.length === 0) return undefined;
-  const volumes = lists[gates.findIndex(({ name }) => name === 'longhorn')] ?? [];
-  const disk = volumes.some(judgeLonghorn) ? whyDiskNotReady(await readLonghorn(server, options)) : undefined;
-  return `${reasons.slice(0, 3).join('; ')}${more}${disk === undefined ? '' : `; ${disk.why}`}`;
+  const troubles = await readTroubles(server, gates, options);
+  if (troubles.every(({ gate }) => gate !== 'longhorn')) return { troubles };
+  return { troubles, longhorn: await readLonghorn(server, options) };
 }
 
-/** The Longhorn volume's problem, if any. The robustness `unknown` is normal for an unused volume, which is detached. */
-function judgeLonghorn(volume: LiveObject): string | undefined {
-  const robustness = text(map(volume, 'status'), 'robustness');
-  if (robustness === 'unknown' && text(map(volume, 'status'), 'state') === 'attached')
-    return `Longhorn does not report the health of the volume ${volume.metadata.name}, which is in use`;
+/** For the views of health. A cluster without such storage answers one request. */
+export async function readStorage(server: ObjectServer, options: KubernetesCallOptions): Promise<StorageState> {
+  const served = await server.apiVersions(options);
+  const gates = STORAGE_GATES.filter(({ apiVersion }) => served.includes(apiVersion));
+  const [troubles, longhorn] = await Promise.all([
+    readTroubles(server, gates, options),
+    served.includes(LONGHORN_API) ? readLonghorn(server, options) : undefined,
+  ]);
+  return { troubles, ...(longhorn && { longhorn }) };
+}
+
+async function readTroubles(
+  server: ObjectServer,
+  gates: readonly StorageGate[],
+  options: KubernetesCallOptions,
+): Promise<readonly StorageTrouble[]> {
+  const read = async ({ name: gate, apiVersion, plural, judge }: StorageGate): Promise<readonly StorageTrouble[]> =>
+    (await server.list({ apiVersion, plural }, options)).flatMap((object) => {
+      const { name, namespace = 'default' } = object.metadata;
+      const verdict = judge(object);
+      return verdict === undefined ? [] : { ...verdict, gate, namespace, name };
+    });
+  return (await Promise.all(gates.map(read))).flat();
+}
+
+/** Undefined if all is healthy, or no such storage is installed. */
+export async function whyStorageWaits(server: ObjectServer, options: GateOptions): Promise<string | undefined> {
+  return whyGateIsClosed(await readGatedStorage(server, options));
+}
+
+/** Up to three reasons to wait. */
+export function whyGateIsClosed({ troubles, longhorn }: StorageState): string | undefined {
+  if (troubles.length === 0) return undefined;
+  const reasons = troubles.slice(0, 3).map((trouble) => trouble.text);
+  const more = troubles.length > 3 ? ` and ${troubles.length - 3} more` : '';
+  const disk = longhorn && whyDiskNotReady(longhorn);
+  return `${reasons.join('; ')}${more}${disk === undefined ? '' : `; ${disk.why}`}`;
+}
+
+/** The robustness `unknown` is normal for an unused volume, which is detached. */
+function judgeLonghorn(volume: LiveObject): Verdict | undefined {
+  const [status, { name }] = [map(volume, 'status'), volume.metadata];
+  const robustness = text(status, 'robustness');
+  const quotes = messagesOfUnmet(volume, 'Scheduled');
+  if (robustness === 'unknown' && text(status, 'state') === 'attached')
+    return {
+      text: `Longhorn does not report the health of the volume ${name}, which is in use`,
+      quotes,
+      isOutage: false,
+    };
   return robustness === 'degraded' || robustness === 'faulted'
-    ? `the Longhorn volume ${volume.metadata.name} is ${robustness}`
+    ? { text: `the Longhorn volume ${name} is ${robustness}`, quotes, isOutage: robustness === 'faulted' }
     : undefined;
 }
 
@@ -50,17 +115,35 @@ const CEPH_CODES =
   /^(PG_|OSD_|OSDMAP_FLAGS|MON_DOWN|OBJECT_|MDS_ALL_DOWN|MDS_DEGRADED|POOL_FULL|SLOW_OPS|MGR_DOWN|FS_DEGRADED)/;
 /** Codes that do not affect redundancy. */
 const CEPH_HARMLESS = /^(PG_NOT_(DEEP_)?SCRUBBED|OSD_SLOW_PING)/;
+/** Codes under which clients' reads or writes block, although Ceph may only warn. */
+const CEPH_OUTAGE = /^(PG_AVAILABILITY|OSD_FULL|POOL_FULL|OBJECT_UNFOUND|MDS_ALL_DOWN)$/;
+const CEPH_BLOCKING_FLAG = /\b(pauserd|pausewr|full)\b/;
 
-function judgeCeph(cluster: LiveObject): string | undefined {
-  const ceph = map(map(cluster, 'status'), 'ceph');
-  const health = text(ceph, 'health');
-  if (health === undefined) return `Rook does not report the health of the Ceph cluster ${cluster.metadata.name}`;
-  const found = Object.keys(map(ceph, 'details')).filter((code) => CEPH_CODES.test(code) && !CEPH_HARMLESS.test(code));
+/** Rook reports a Ceph that does not answer as HEALTH_ERR, with the code `error` (rook pkg/operator/ceph/cluster/cephstatus.go). */
+function judgeCeph(cluster: LiveObject): Verdict | undefined {
+  const [ceph, { name }] = [map(map(cluster, 'status'), 'ceph'), cluster.metadata];
+  const [health, details] = [text(ceph, 'health'), map(ceph, 'details')];
+  if (health === undefined) {
+    const quotes = [text(map(cluster, 'status'), 'message') ?? ''].filter(Boolean);
+    return { text: `Rook does not report the health of the Ceph cluster ${name}`, quotes, isOutage: false };
+  }
+  const found = Object.keys(details).filter((code) => CEPH_CODES.test(code) && !CEPH_HARMLESS.test(code));
   if (health === 'HEALTH_OK' || (health === 'HEALTH_WARN' && found.length === 0)) return undefined;
-  return `the Ceph cluster ${cluster.metadata.name} reports ${[health, ...found].join(' ')}`;
+  const messageOf = (code: string): string => text(map(details, code), 'message') ?? '';
+  const grave = Object.keys(details).filter(
+    (code) =>
+      CEPH_OUTAGE.test(code) ||
+      (code === 'OSDMAP_FLAGS' && CEPH_BLOCKING_FLAG.test(messageOf(code))) ||
+      (health === 'HEALTH_ERR' && text(map(details, code), 'severity') !== 'HEALTH_WARN'),
+  );
+  return {
+    text: `the Ceph cluster ${name} reports ${[health, ...found].join(' ')}`,
+    quotes: [...new Set([...grave, ...found])].map(messageOf).filter(Boolean),
+    isOutage: health === 'HEALTH_ERR' || grave.length > 0,
+  };
 }
 
-function judgePostgres(cluster: LiveObject): string | undefined {
+function judgePostgres(cluster: LiveObject): Verdict | undefined {
   const [spec, status] = [map(cluster, 'spec'), map(cluster, 'status')];
   // A hibernated cluster is down on purpose.
   const isHibernated = cluster.metadata.annotations?.['cnpg.io/hibernation'] === 'on';
@@ -68,8 +151,20 @@ function judgePostgres(cluster: LiveObject): string | undefined {
   if (isHibernated) return undefined;
   const name = `the PostgreSQL cluster ${cluster.metadata.namespace ?? ''}/${cluster.metadata.name}`;
   const [current, target] = [text(status, 'currentPrimary'), text(status, 'targetPrimary')];
-  if (ready >= wanted) return current === target ? undefined : `${name} is switching its primary`;
-  const why = records(status['conditions']).find(({ type, status: state }) => type === 'Ready' && state === 'False');
-  const message = why === undefined ? undefined : text(why, 'message');
-  return `${ready} of ${wanted} instances of ${name} are ready${message === undefined ? '' : ` (${message})`}`;
+  if (ready >= wanted)
+    return current === target ? undefined : { text: `${name} is switching its primary`, quotes: [], isOutage: false };
+  const [message] = messagesOfUnmet(cluster, 'Ready');
+  const phase = text(status, 'phase') ?? '';
+  const isNew = Object.keys(status).length === 0 || phase === 'Setting up primary';
+  return {
+    text: `${ready} of ${wanted} instances of ${name} are ready${message === undefined ? '' : ` (${message})`}`,
+    quotes: [phase].filter(Boolean),
+    isOutage: ready === 0 && !isNew,
+  };
+}
+
+function messagesOfUnmet(object: LiveObject, wanted: string): readonly string[] {
+  return records(map(object, 'status')['conditions'])
+    .filter(({ type, status }) => type === wanted && status === 'False')
+    .flatMap((condition) => text(condition, 'message') || []);
 }

@@ -78,6 +78,11 @@ export const REBUILD_RULES = {
     'The run erases a folder or device in which Longhorn keeps replicas.',
     'Check that each volume has a replica elsewhere, or a backup. Afterwards, register the disk in Longhorn again.',
   ],
+  'longhorn-manual-step': [
+    'notice',
+    'Longhorn keeps a wiped or replaced disk, a removed node, or a replica count that its nodes cannot meet.',
+    "Run the printed commands. Ichor changes none of Longhorn's objects.",
+  ],
   'ceph-disk-left': [
     'warning',
     "A Ceph OSD outlives a rebuild, or copies of its label can outlive Talos' fast wipe. Rook does not take such a disk.",

@@ -177,7 +177,12 @@ const DERIVED_OBJECT_LISTERS: Readonly<Record<string, (snapshot: ClusterSnapshot
 
 function answerRead(snapshot: ClusterSnapshot, url: URL): ApiReply {
   const kinds = servedKinds(snapshot.cluster, snapshot.now);
-  const discovery = answerDiscovery(url.pathname, kinds);
+  const isAbsent = ({ apiVersion, plural }: ObjectKind): boolean =>
+    apiVersion.startsWith('longhorn.io/') && plural === 'nodes' && longhornNodes(snapshot) === undefined;
+  const discovery = answerDiscovery(
+    url.pathname,
+    kinds.filter((kind) => !isAbsent(kind)),
+  );
   if (discovery !== undefined) return json(200, discovery);
   const log = answerKubeletRequest(snapshot, url.pathname);
   if (log !== undefined)

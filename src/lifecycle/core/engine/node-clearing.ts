@@ -14,7 +14,7 @@ import {
   type WorkloadSnapshot,
 } from '../../../kubernetes/gates/as-before.ts';
 import { noteGates } from '../../../kubernetes/gates/due-gates.ts';
-import { whyStorageWaits } from '../../../kubernetes/gates/storage.ts';
+import { readGatedStorage, whyGateIsClosed } from '../../../kubernetes/gates/storage.ts';
 import type { ObjectServer } from '../../../kubernetes/port.ts';
 import { hasNodeForPodsOf, hasOtherNodes, registeredNode } from '../../../observe/facts/kubernetes-nodes.ts';
 import {
@@ -167,8 +167,10 @@ export class NodeClearing {
     // Storage cannot recover on a cordoned node, so skip the check. It runs again before the next disruption.
     const asksStorage = hasOtherNodes(observation) && !(when === 'after' && this.#wasCordoned);
     const skipsStorage = when === 'before' ? storageSkippedBefore(this.#deps.step, tools.confirmed) : skips;
-    const storage = asksStorage ? await whyStorageWaits(objects, { skips: skipsStorage, signal }) : undefined;
-    if (storage !== undefined) return `${storage}${cordonsText(observation)}`;
+    const storage = asksStorage ? await readGatedStorage(objects, { skips: skipsStorage, signal }) : undefined;
+    if (storage?.longhorn !== undefined) this.wipeGate.adviseCures(storage.longhorn);
+    const closed = storage && whyGateIsClosed(storage);
+    if (closed !== undefined) return `${closed}${cordonsText(observation)}`;
     return tools.confirmed.has(SKIP_GATES) ? undefined : tools.gates?.({ node, when, skips }, signal);
   }
 

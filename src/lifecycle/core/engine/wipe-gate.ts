@@ -1,12 +1,12 @@
 /** Reads Longhorn again around a step that wipes one of its disks, holds a wipe of a rolling change, and says what only a person can do. */
 import { IchorError, messageOf } from '../../../base/errors.ts';
 import type { Report } from '../../../base/report.ts';
-import type { LonghornDisk, ReplicaPlace } from '../../../kubernetes/drain/longhorn.ts';
+import type { Longhorn, LonghornDisk, ReplicaPlace } from '../../../kubernetes/drain/longhorn.ts';
+import { longhornCures, stepsText } from '../../../kubernetes/gates/longhorn-cures.ts';
 import {
   readLonghorn,
   whyDiskNotReady,
   whyWipeWaits,
-  type Longhorn,
   type LonghornWait,
 } from '../../../kubernetes/gates/longhorn-disks.ts';
 import type { Observation } from '../../../observe/facts/observation.ts';
@@ -67,6 +67,11 @@ export class WipeGate {
     if (disk?.hint === undefined) return wait;
     this.#advise(disk);
     return { ...wait, hint: disk.hint };
+  }
+
+  /** Says what only a person can do about a gate that Longhorn keeps closed. */
+  adviseCures(longhorn: Longhorn): void {
+    for (const { why, steps } of longhornCures(longhorn)) this.#advise({ why, hint: stepsText(steps) });
   }
 
   /** Waits also while Longhorn cannot be read. */

@@ -2,6 +2,7 @@
 import { messageOf } from '../../../base/errors.ts';
 import { budgetSelectsPod } from '../../../kubernetes/drain/budgets.ts';
 import { readLoad } from '../../../kubernetes/drain/load.ts';
+import type { Longhorn } from '../../../kubernetes/drain/longhorn.ts';
 import { podName, stopsWithNode } from '../../../kubernetes/drain/pods.ts';
 import {
   previewDrain,
@@ -36,6 +37,7 @@ import type { Step } from '../step/step.ts';
 import { isWipe, storageSkippedBefore } from '../step/wipes.ts';
 import { readAddonWorkloads } from './addon-workloads.ts';
 import { readStoredLoad, wipedDataWithoutApi } from './data-without-api.ts';
+import { withCurrentLonghornAdvice, withLonghornAdvice } from './longhorn-advice.ts';
 import {
   lostDataFindings,
   overwrittenClaimFindings,
@@ -55,9 +57,10 @@ interface Planned {
   readonly observation: Observation;
   readonly plan: Plan;
   readonly converges: boolean;
+  readonly isPreview?: boolean | undefined;
 }
 
-/** Returns the plan unchanged if it disrupts no node, and wipes or unmounts nothing. */
+/** A plan that disrupts no node, and wipes or unmounts nothing, gets only Longhorn's advice, and only as a preview. */
 export async function withDrainFindings(
   tools: Pick<StepTools, 'kubernetes' | 'confirmed' | 'reach' | 'gateCommands'>,
   planned: Planned,
@@ -71,7 +74,8 @@ export async function withDrainFindings(
   const deleting = plan.steps.filter((step) => traitsOf(step).deletesNode !== undefined);
   const unmounting = unmountingsIn(plan);
   const session = tools.kubernetes?.();
-  if (nodes.length + wiping.length + deleting.length + unmounting.length === 0) return plan;
+  if (nodes.length + wiping.length + deleting.length + unmounting.length === 0)
+    return session && planned.isPreview ? withCurrentLonghornAdvice(plan, session.objects, observation, signal) : plan;
   const withoutApi = (why: readonly Finding[]): Promise<Plan> => withStoredData(tools, planned, why, signal);
   if (session === undefined) return withoutApi(wiping.some((step) => traitsOf(step).resetsNode) ? [WITHOUT_API] : []);
   let load: ClusterLoad;
@@ -98,7 +102,7 @@ export async function withDrainFindings(
   });
   const marked = withReplicaWipes(plan, { ...planned, load, confirmed: tools.confirmed });
   const storage = await storageFindings(session.objects, { ...marked, observation }, tools.confirmed, signal);
-  return {
+  const found = {
     ...marked,
     steps: marked.steps.map((step) => markIfUndrained(step, uncordoned.observation)),
     findings: [
@@ -111,6 +115,11 @@ export async function withDrainFindings(
       ...unmounting.flatMap((one) => unmountedDataFindings(one, load, observation)),
     ],
   };
+  return withLonghornAdvice(found, longhornIn(load), observation);
+}
+
+function longhornIn(load: ClusterLoad | undefined): Longhorn {
+  return { disks: load?.longhornDisks ?? [], volumes: load?.replicated ?? [] };
 }
 
 /** For when Kubernetes does not answer, which `why` reports. */
@@ -130,7 +139,8 @@ async function withStoredData(
     observation,
     access,
   );
-  return { ...marked, findings: [...marked.findings, ...why, ...wiped] };
+  const found = { ...marked, findings: [...marked.findings, ...why, ...wiped] };
+  return withLonghornAdvice(found, longhornIn(load), observation);
 }
 
 /** Names the claims on the disks that installs overwrite. Only a running cluster knows them; a Node that is deleted has its own finding. */

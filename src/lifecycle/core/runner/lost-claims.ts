@@ -240,14 +240,7 @@ function replicaPlaceFindings(
   });
   if (places.length === 0) return [];
   const message = `${node}: Longhorn keeps its replicas in ${places.join(', and in ')}, and they are wiped`;
-  return [
-    {
-      ...byRule('replicas-wiped'),
-      message,
-      node,
-      ...(traitsOf(step).givesUpQuorum !== true && { hint: REGISTER_AGAIN }),
-    },
-  ];
+  return [{ ...byRule('replicas-wiped'), message, node }];
 }
 
 /** Reports the host folders that are lost, with the pods that use them directly or through a volume that is bound to no node. */
@@ -311,7 +304,6 @@ function copyHint(node: string, paths: readonly string[], observation: Observati
 
 const LAST_REPLICA = 'these Longhorn volumes lose their last complete replica';
 const AWAITED_REPLICAS = 'The run waits before this wipe until they have a replica on another disk.';
-const REGISTER_AGAIN = 'Longhorn uses a wiped disk only after you register it again: see docs/guide/volumes.md.';
 const MORE_REPLICAS = 'Give these volumes a replica on another node first, or back them up.';
 
 /** The volumes that lose all replicas which the earlier wipes have left. */

@@ -84,7 +84,7 @@ export async function readOperation<Facts>(
   findings.push(...(await readOverwrittenClaims(deps.tools, { observation, plan: drafted }, signal)));
   const drained = await withDrainFindings(
     deps.tools,
-    { observation, plan: { ...drafted, findings }, converges: canStop },
+    { observation, plan: { ...drafted, findings }, converges: canStop, isPreview },
     signal,
   );
   const previewed = isPreview && !operation.isUnattended ? withBudgetsOpen(drained) : drained;

@@ -1,7 +1,8 @@
 /** Marks and orders the steps that wipe Longhorn's disks, for the gate in `engine/wipe-gate.ts`. */
 import { optional } from '../../../base/record.ts';
 import type { ClusterLoad } from '../../../kubernetes/drain/preview.ts';
-import { areAllBroken, rebuildHint, whyWipeWaits } from '../../../kubernetes/gates/longhorn-disks.ts';
+import { rebuildHint } from '../../../kubernetes/gates/longhorn-cures.ts';
+import { areAllBroken, whyWipeWaits } from '../../../kubernetes/gates/longhorn-disks.ts';
 import { hasOtherNodes } from '../../../observe/facts/kubernetes-nodes.ts';
 import type { Observation } from '../../../observe/facts/observation.ts';
 import { byRule } from '../../../reference/rules/rules.ts';

@@ -1,0 +1,28 @@
+import { withMore } from '../../combined-verdict.ts';
+import type { Rule } from '../../rule.ts';
+import { onCluster } from '../../search.ts';
+
+export const longhornDiskFull: Rule = {
+  id: 'longhorn-disk-full',
+  component: 'services',
+  produces: [],
+  reads: ['system-workloads'],
+  fails: 'status',
+  restates: ['feature-longhorn'],
+  title: 'Longhorn has no room on a disk',
+  why: 'Its free space is below the minimum, or all of it is promised to replicas. It is an error if no disk is left for a new volume or a rebuild.',
+  remedy: 'Delete snapshots or volumes that you no longer need, or enlarge the disk, or add one.',
+  texts: { other: ['is not schedulable for more replica'] },
+  find: onCluster(({ kubernetes }) => {
+    const ready = (kubernetes?.storage?.longhorn?.disks ?? []).filter(({ notReady }) => notReady === undefined);
+    const lines = ready.flatMap(({ path, node, whyFull }) =>
+      whyFull === undefined ? [] : `Longhorn has no room in ${path} of ${node}: "${whyFull}"`,
+    );
+    const hasRoom = ready.some(({ whyFull, spec }) => whyFull === undefined && spec['allowScheduling'] !== false);
+    return {
+      severity: hasRoom ? 'warning' : 'error',
+      evidence: lines,
+      summary: () => withMore(lines[0] ?? '', lines.length),
+    };
+  }),
+};

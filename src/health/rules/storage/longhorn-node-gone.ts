@@ -1,0 +1,20 @@
+import { inspect } from '../../remedy.ts';
+import type { Rule } from '../../rule.ts';
+import { inCures } from '../storage-health.ts';
+
+export const longhornNodeGone: Rule = {
+  id: 'longhorn-node-gone',
+  component: 'services',
+  severity: 'warning',
+  reads: ['system-workloads'],
+  normalDuring: ['run'],
+  title: 'Longhorn keeps a node that was removed',
+  why: 'Longhorn keeps its own Node while that allows scheduling or has a replica.',
+  remedy: [
+    'Disable its scheduling in Longhorn, and delete its replicas: ',
+    inspect('ichor doctor'),
+    ' prints the commands, unless they would delete a last replica.',
+  ],
+  texts: { other: ['KubernetesNodeGone'] },
+  find: inCures('gone-node'),
+};

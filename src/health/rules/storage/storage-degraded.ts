@@ -1,0 +1,28 @@
+import type { Rule } from '../../rule.ts';
+import { byStorage, curesOfKind, remedyOf } from '../storage-health.ts';
+
+const WAIT = 'Bring back or replace any node or disk that is missing, and let it recover.';
+
+export const storageDegraded: Rule = {
+  id: 'storage-degraded',
+  component: 'services',
+  severity: 'warning',
+  reads: ['system-workloads'],
+  normalDuring: ['run'],
+  title: 'Replicated storage cannot lose another node',
+  why: 'Longhorn, Ceph or CloudNativePG lacks a copy, is recovering, is nearly full, or does not report its health. No run takes a node down meanwhile.',
+  remedy: WAIT,
+  texts: { assumed: ['PG_DEGRADED', 'Degraded data redundancy'] },
+  find(evidence) {
+    const troubles = (evidence.kubernetes?.storage?.troubles ?? []).filter(({ isOutage }) => !isOutage);
+    const [count] = curesOfKind(evidence, 'too-few-nodes');
+    return byStorage(troubles, evidence, {
+      longhorn:
+        count === undefined
+          ? WAIT
+          : ['Volumes want more replicas than Longhorn has nodes. ', remedyOf(count.steps)].flat(),
+      ceph: `${WAIT} Add an OSD if one is nearly full, and unset a flag that maintenance has left.`,
+      cnpg: WAIT,
+    });
+  },
+};

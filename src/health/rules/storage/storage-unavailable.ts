@@ -1,0 +1,46 @@
+import type { StorageTrouble } from '../../../kubernetes/gates/storage.ts';
+import type { Evidence } from '../../evidence.ts';
+import type { Rule } from '../../rule.ts';
+import { byStorage } from '../storage-health.ts';
+
+const ADVICE = {
+  longhorn:
+    'Bring back a node or disk that has a replica, and delete none. If none is left, replace the volume from a backup.',
+  ceph: 'If Ceph is full, add an OSD or delete data. If daemons are down, bring back their nodes and disks.',
+  cnpg: 'Bring back the node or volume of an instance, or restore the database from its backup.',
+};
+
+/** It follows nothing, so that the storage's own reason is shown beside a node that is down. */
+export const storageUnavailable: Rule = {
+  id: 'storage-unavailable',
+  component: 'services',
+  produces: [],
+  reads: ['system-workloads'],
+  fails: 'status',
+  title: 'Replicated storage is unavailable or full',
+  why: 'Longhorn, Ceph or CloudNativePG reports an error, or data that pods cannot read or write. No run takes a node down meanwhile.',
+  remedy: 'If it is full, add a disk or delete data. Otherwise bring back its nodes and disks, and delete no replica.',
+  texts: { assumed: ['OSD_FULL', 'full osd(s)', 'PG_AVAILABILITY'] },
+  find(evidence) {
+    const reported = (evidence.kubernetes?.storage?.troubles ?? []).filter(({ isOutage }) => isOutage);
+    const unnoticed = strandedVolumes(evidence).filter(({ name }) => reported.every((one) => one.name !== name));
+    return byStorage([...reported, ...unnoticed], evidence, ADVICE);
+  },
+};
+
+/** Longhorn finds out only when it attaches such a volume. */
+function strandedVolumes({ kubernetes }: Evidence): readonly StorageTrouble[] {
+  const { disks = [], volumes = [] } = kubernetes?.storage?.longhorn ?? {};
+  return volumes.flatMap(({ name: shown, id: name = shown, replicas, isIdle }) => {
+    if (isIdle !== true || replicas.length === 0 || !replicas.every(({ isInDoubt }) => isInDoubt)) return [];
+    const own = disks.filter((disk) => disk.replicas.some(({ volume }) => volume === name));
+    return {
+      gate: 'longhorn',
+      namespace: disks[0]?.namespace ?? 'longhorn-system',
+      name,
+      text: `the Longhorn volume ${name} has no complete replica on a Ready disk`,
+      quotes: own.flatMap(({ notReady }) => notReady?.message ?? []),
+      isOutage: true,
+    };
+  });
+}
