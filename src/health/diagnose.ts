@@ -174,7 +174,8 @@ function isNormalIn(transition: RuleDetection, effect: RuleDetection): boolean {
 }
 
 function rankOf({ rule }: RuleDetection): number {
-  return COMPONENTS.indexOf(rule.component);
+  // The advice for another fault of a disk may be to wipe it.
+  return COMPONENTS.indexOf(rule.component) - (rule.id === 'disk-errors' ? 0.5 : 0);
 }
 
 function isFallback({ follows = [], component }: Rule): boolean {
@@ -262,6 +263,8 @@ function widestFailureScope(found: readonly RuleDetection[]): FailureScope | und
 function summaryOf([{ summary, evidence, node }]: Problem, { nodes, message }: Fault): string {
   const names = nodeNames(nodes);
   const detail = nodes.length > 1 ? ` (${node}: ${evidence[0]})` : `: ${evidence[0]}`;
-  const text = summary?.(names, nodes.length > 1) ?? `${names && `${names}: `}${message}${detail}`;
+  const isRepeated = nodes.length <= 1 && evidence[0]?.startsWith(`${message}:`) === true;
+  const text =
+    summary?.(names, nodes.length > 1) ?? `${names && `${names}: `}${isRepeated ? evidence[0] : message + detail}`;
   return text.endsWith('.') ? text : `${text}.`;
 }

@@ -317,6 +317,10 @@ export interface KubernetesEvidence extends Partial<ObjectReadings> {
   readonly ciliumReplacesKubeProxy: boolean;
   /** Cilium masquerades and routes in BPF, past the host's network stack. */
   readonly ciliumBypassesHost?: true;
+  /** The pods of StatefulSets, and those with claims, on Nodes whose machine is down. */
+  readonly heldPods?: readonly { readonly node: string; readonly name: string }[];
+  /** The Nodes that have the out-of-service taint. */
+  readonly outOfService?: readonly string[];
   /** Absent if it could not be read. */
   readonly storage?: StorageState;
   readonly unavailableApis?: readonly UnavailableApi[];

@@ -2,6 +2,7 @@
 import type { Evidence, NodeEvidence, TroubledPod } from './evidence.ts';
 import type { Placement, ServiceEvidence } from './object-evidence.ts';
 import { nodeNamed } from './search.ts';
+import { fatalLine } from '../observe/symptoms/fatal-line.ts';
 import { clipText } from '../base/clip-text.ts';
 
 /** How long a new pod may take to become ready. */
@@ -10,6 +11,9 @@ export const STARTING_MS = 120_000;
 export const OVERDUE_MS = 25_000;
 /** How long clients need to reconnect and elect leaders after a control plane restart. */
 export const SETTLING_MS = 60_000;
+
+/** With this taint on a Node that is not Ready, Kubernetes deletes its pods and detaches their volumes without waiting for the kubelet. */
+export const OUT_OF_SERVICE = 'node.kubernetes.io/out-of-service';
 
 export const DNS_SERVICE = 'kube-system/kube-dns';
 export const COREDNS = 'kube-system/coredns';
@@ -68,7 +72,10 @@ export function whyNoEndpoint(evidence: Evidence, name: string): string | undefi
 /** The pod's state, with the line that best explains it. A stack trace or a usage text may follow that line. */
 export function whyTroubled({ reason, messages }: TroubledPod): string {
   const own = messages.filter((line) => !/^back-off |^\s/i.test(line));
-  const line = own.findLast((one) => /error|fatal|panic:|fail|invalid|unknown|Corefile:/i.test(one)) ?? own.at(-1);
+  const line =
+    fatalLine(messages) ??
+    own.findLast((one) => /error|fatal|panic:|fail|invalid|unknown|Corefile:/i.test(one)) ??
+    own.at(-1);
   return line === undefined ? reason : `${reason}: ${line}`;
 }
 
@@ -103,5 +110,5 @@ export function failedForward(
 
 /** True for a taint that marks a Node as unusable, as opposed to reserved for certain pods. */
 export function isFaultTaint(key: string): boolean {
-  return /\/(uninitialized|agent-not-ready|out-of-service)$/.test(key);
+  return /\/(uninitialized|agent-not-ready)$/.test(key);
 }

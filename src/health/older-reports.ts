@@ -3,10 +3,12 @@
  * which can no longer change. Data that has the fields passes unchanged.
  */
 import { optional } from '../base/record.ts';
+import { isStackTrace } from '../observe/symptoms/fatal-line.ts';
 import type { NodeProblem } from '../observe/symptoms/problem.ts';
+import { withFatalLine } from '../observe/symptoms/services.ts';
 import type { Finding } from '../spec/finding.ts';
 import type { ClientFailure, Condition } from './condition.ts';
-import type { Evidence } from './evidence.ts';
+import type { Evidence, NodeEvidence } from './evidence.ts';
 
 export function upgradeEvidence(evidence: Evidence): Evidence {
   const { nodes, conditions, findings, unread, kubernetes } = evidence;
@@ -14,7 +16,13 @@ export function upgradeEvidence(evidence: Evidence): Evidence {
   return {
     whyNoKubernetes: why?.replace('Kubernetes: ', ''),
     ...evidence,
-    nodes: nodes.map((node) => ({ ...node, ...optional('problems', node.problems?.map(upgradeProblem)) })),
+    nodes: nodes.map((node) => ({
+      ...node,
+      ...optional(
+        'problems',
+        node.problems?.map((problem) => upgradeProblem(problem, node)),
+      ),
+    })),
     conditions: conditions.map(upgradeCondition),
     findings: findings.map(upgradeFinding),
   };
@@ -39,8 +47,11 @@ function failureIn(message: string): ClientFailure | undefined {
   return message.includes('ECONNREFUSED') ? 'refused' : 'silent';
 }
 
-function upgradeProblem(problem: NodeProblem): NodeProblem {
-  const { kind, id, message } = problem;
+function upgradeProblem(problem: NodeProblem, { logs }: NodeEvidence): NodeProblem {
+  const { kind, id, message, service = '' } = problem;
+  // Up to 0.6, a crash was quoted by the end of its stack trace.
+  if (kind === 'crash')
+    return isStackTrace(message) ? withFatalLine(problem, logs?.[service]?.map(({ text }) => text) ?? []) : problem;
   if (id !== undefined || (kind !== 'etcd-alarm' && kind !== 'diagnostic')) return problem;
   const pattern = kind === 'etcd-alarm' ? /NOSPACE|CORRUPT/ : /^[^:]+/;
   return { ...problem, ...optional('id', pattern.exec(message)?.[0]) };

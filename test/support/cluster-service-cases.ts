@@ -1,5 +1,5 @@
 /** For each rule of src/health/rules/cluster-services.ts: evidence on which it fires, then close cases on which it is quiet. */
-import { all, cluster, facts, inside, kube, log, node, NOW, type Change } from './doctor-evidence.ts';
+import { all, cluster, facts, inside, kube, log, node, NOW, port, problem, type Change } from './doctor-evidence.ts';
 
 const HOUR = 3_600_000;
 const each = <T>(make: (value: T) => Change, ...values: readonly T[]): readonly Change[] =>
@@ -189,7 +189,7 @@ export const CLUSTER_SERVICE_CASES: Readonly<Record<string, readonly Change[]>> 
     48 * HOUR,
   ),
   'kernel-repeats-error': SERIES.map((ages) =>
-    all(...ages.map((ageS) => log('kernel', `kern:     err: [T]: I/O error, dev sda, sector ${ageS}`, ageS * 1_000))),
+    all(...ages.map((ageS) => log('kernel', `kern:     err: [T]: EDAC MC0: 1 UE on page ${ageS}`, ageS * 1_000))),
   ),
   'pod-repeats-error': SERIES.map((ages) => {
     const lines = ages.map((ageS) => ({ at: NOW - ageS * 1_000, text: `level=error msg="map ${ageS} is full"` }));
@@ -326,6 +326,17 @@ export const CLUSTER_SERVICE_CASES: Readonly<Record<string, readonly Change[]>> 
     1450,
     1350,
   ),
+  'disk-errors': each(
+    (error) =>
+      all(
+        facts({ volumes: [{ id: 'EPHEMERAL', phase: 'ready', disk: '/dev/sda' }] }),
+        problem('crash', `kubelet keeps crashing: ${error}`, 'kubelet'),
+      ),
+    'input/output error',
+    'permission denied',
+  ),
+  'pods-on-dead-node': each((heldPods) => kube({ heldPods }), [{ node: 'w-1', name: 'a/b-0' }], []),
+  'node-out-of-service': [kube({ outOfService: ['w-1'] }), all(kube({ outOfService: ['w-1'] }), port('no-host'))],
   'storage-unavailable': each(ceph, true, false),
   'storage-degraded': each(ceph, false, true),
   'longhorn-disk-broken': each(longhornDisk, notReadyFor('DiskFilesystemChanged'), notReadyFor('NodeNotReady')),

@@ -2,9 +2,12 @@
 import { shellWord } from '../../base/shell-word.ts';
 import { firmwareOrder, isHaltRemoved, isNetwork, mediaOf, USB_BEHIND_DISK } from '../../catalog/boot.ts';
 import { isContainer } from '../../catalog/platforms.ts';
+import { OUT_OF_SERVICE } from '../../health/object-facts.ts';
 import { mediaImageOf } from '../../images/node-image.ts';
 import { consoleUrl } from '../../providers/proxmox/console.ts';
+import { configOf } from '../../render/configured.ts';
 import { controlPlanes, type Cluster, type NodeSpec } from '../../spec/model.ts';
+import { addressArguments, eitherCardKeys, isSelectedByOwnMac } from '../../spec/network/card-swap.ts';
 import { consoleOf, DEFAULT_POWER, DEVICE_KINDS, canPowerOnUnattended } from '../../spec/power.ts';
 
 type Row = readonly [label: string, value: string | undefined];
@@ -23,6 +26,8 @@ export function renderRunbook(cluster: Cluster, node: NodeSpec): string {
       .map((step, index) => `${index + 1}. ${step.replaceAll('\n', '\n   ')}`)
       .join('\n'),
     `Test these steps before you need them: ${commandSnippet('drill node', node)} reboots the machine through its firmware. Note the date as \`notes.lastDrill\`.`,
+    ...(cluster.nodes.length > 1 ? heldPodsSection(node) : []),
+    ...(node.proxmox !== undefined || isContainer(node) ? [] : newBoardSection(cluster, node)),
   ].join('\n\n');
 }
 
@@ -127,6 +132,9 @@ function symptoms({ proxmox, boot, power }: NodeSpec): readonly string[] {
     ...(proxmox === undefined ? ofMetal : ['The VM does not start: its task log in Proxmox has the cause.']),
     `Talos says that it is already installed and was booted from another medium: take that medium out, or put the disk ${power?.netboot === true ? 'before it' : 'first'}.`,
     "Talos' dashboard shows no address, or the wrong one: check cable, switch port, VLAN and DHCP.",
+    ...(proxmox === undefined
+      ? ['Its mainboard or network card is new: do not wipe it, and see the last section.']
+      : []),
   ];
 }
 
@@ -161,6 +169,37 @@ function waysToWipe(cluster: Cluster, node: NodeSpec, menu: string): readonly st
       ? []
       : [`Through its BMC: ${commandSnippet('power boot', node, `--from cd --url ${iso}`)}. On the console ${entry}.`]),
     `From ${node.proxmox === undefined ? 'a USB drive' : 'its ISO'}: pick it in ${menu}, and ${entry}. Then boot it once more.`,
+  ];
+}
+
+function heldPodsSection({ name }: NodeSpec): readonly string[] {
+  const taint = (value: string): string =>
+    code(`ichor kubectl -- taint node ${shellWord(name)} ${OUT_OF_SERVICE}${value}`);
+  return [
+    '## While it stays down',
+    `Kubernetes moves no pod of a StatefulSet, and no volume, off a dead node. ${taint('=nodeshutdown:NoExecute')} releases them. **Make sure first that the machine is off**: if it still runs, two pods write to one volume and corrupt it. When it is back, run ${taint('-')}.`,
+  ];
+}
+
+function newBoardSection(cluster: Cluster, node: NodeSpec): readonly string[] {
+  const [mac = ''] = node.identity.macs;
+  const keys = isSelectedByOwnMac(node) ? eitherCardKeys(node, [mac, 'NEW']) : undefined;
+  const ids = (['uuid', 'serial'] as const).flatMap((key) => (node.identity[key] === undefined ? [] : `\`${key}\``));
+  const bound = (configOf(cluster, node)?.host.encrypted ?? []).filter((volume) => !volume.keys.includes('static'));
+  const afterwards = `write only NEW as its \`mac\`${ids.length === 0 ? '' : `, correct ${ids.join(' and ')}`}`;
+  return [
+    '## A new mainboard or network card',
+    'The node keeps its disk and its data. NEW stands for the MAC address of the new card, in lower case; its label or the firmware shows it.',
+    ...(bound.length === 0
+      ? []
+      : [
+          `**Another mainboard cannot open ${bound.map(({ name }) => text(name)).join(', ')}**, since the keys depend on the old board's UUID or TPM. Before the swap, add a \`static\` key, apply it, and reboot. A new card alone does no harm.`,
+        ]),
+    keys === undefined
+      ? '**Before the swap**, make sure that its `link` or `links` also select the new card, and run `ichor apply`. If they cannot, use the console.'
+      : `**Before the swap**, put this into its entry, and run \`ichor apply\`. The machine must never have both cards.\n\n\`\`\`yaml\n${keys.join('\n')}\n\`\`\``,
+    `**Without that preparation**, use the console. In Talos' boot menu press \`e\`, and add ${code(addressArguments(node, 'NEW'))} to the kernel's arguments, with NEW without its colons. That holds for one boot. Secure Boot forbids that edit.`,
+    `**Once it is up**, ${keys === undefined ? '' : 'delete what you added, '}${afterwards}, and run \`ichor apply\` before its next reboot.`,
   ];
 }
 

@@ -6,6 +6,7 @@ import { textAt } from '../../talos/effective/accessors.ts';
 import { readDnsPlacement } from '../dns-placement.ts';
 import type { KubernetesEvidence } from '../evidence.ts';
 import type { UnavailableApi } from '../object-evidence.ts';
+import { readHeldPods } from './held-pods.ts';
 import { conditionOf, timeAt } from './object-fields.ts';
 import { readWorkloads } from './workloads.ts';
 import { readAwaitedCertificates } from '../orphans.ts';
@@ -69,6 +70,7 @@ export async function readSystemWorkloads(source: KubernetesReading, dns?: Clust
     ...workloads,
     ...optional('dnsPlacement', dnsPlacement),
     ...optional('storage', storage),
+    ...(await readHeldPods(source, nodes)),
     pods: [],
     events: [],
     tightBudgets: [],

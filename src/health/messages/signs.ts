@@ -44,6 +44,7 @@ export const SIGNS: Readonly<Record<string, readonly Sign[]>> = {
     { texts: ['unknown flag: --', BAD_FLAG], needs: CONTROL_PLANE },
     { unless: [/kubelet flag|kubelet config|kube-proxy/i] },
   ],
+  'disk-errors': [{ unless: [/\b(sr|fd|loop|rbd|nbd|drbd)\d|DISCARD|WRITE_ZEROES/] }],
   'disk-full': [
     { texts: ['DiskPressure'], unless: [/NoDiskPressure|DiskPressure\W+False/i] },
     {

@@ -52,6 +52,9 @@ import { storageDegraded } from './storage/storage-degraded.ts';
 import { longhornDiskBroken } from './storage/longhorn-disk-broken.ts';
 import { longhornDiskFull } from './storage/longhorn-disk-full.ts';
 import { longhornNodeGone } from './storage/longhorn-node-gone.ts';
+import { diskErrors } from './storage/disk-errors.ts';
+import { podsOnDeadNode } from './kubernetes/pods-on-dead-node.ts';
+import { nodeOutOfService } from './kubernetes/node-out-of-service.ts';
 
 export const CLUSTER_SERVICE_RULES: readonly Rule[] = [
   manifestObjectMissing,
@@ -106,4 +109,7 @@ export const CLUSTER_SERVICE_RULES: readonly Rule[] = [
   longhornDiskBroken,
   longhornDiskFull,
   longhornNodeGone,
+  diskErrors,
+  podsOnDeadNode,
+  nodeOutOfService,
 ];

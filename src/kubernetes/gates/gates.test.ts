@@ -67,7 +67,7 @@ describe('what the views of health read', () => {
   const database = (status: object): LiveObject => live({ spec: { instances: 2 }, status });
   const unscheduled = [{ type: 'Scheduled', status: 'False', message: 'insufficient storage' }];
 
-  test.each<readonly [string, LiveObject, boolean | undefined, ...string[]]>([
+  test.each<readonly [string, LiveObject, boolean | undefined, string?]>([
     ['cephclusters', said('HEALTH_ERR', { OSD_FULL: { message: '1 full osd(s)' } }), true, '1 full osd(s)'],
     ['cephclusters', said('HEALTH_ERR', { error: { message: 'timed out', severity: 'Urgent' } }), true, 'timed out'],
     ['cephclusters', warns('PG_AVAILABILITY'), true, 'PG_AVAILABILITY'],
@@ -83,7 +83,7 @@ describe('what the views of health read', () => {
     ['clusters', database({ readyInstances: 0, phase: 'Not enough disk space' }), true, 'Not enough disk space'],
     ['clusters', database({ readyInstances: 0, phase: 'Setting up primary' }), false, 'Setting up primary'],
     ['clusters', database({ readyInstances: 1 }), false],
-  ])('%s %j closes the gate exactly if it is a trouble', async (plural, object, isOutage, ...quotes) => {
+  ])('%s %j closes the gate exactly if it is a trouble', async (plural, object, isOutage, quote) => {
     const objects = {
       ...EMPTY_KUBERNETES.objects,
       apiVersions: async () => STORAGE_GATES.map(({ apiVersion }) => apiVersion),
@@ -91,7 +91,7 @@ describe('what the views of health read', () => {
     };
     const { troubles } = await readStorage(objects, {});
 
-    expect(troubles).toMatchObject(isOutage === undefined ? [] : [{ isOutage, quotes }]);
+    expect(troubles).toMatchObject(isOutage === undefined ? [] : [{ isOutage, quotes: quote ? [quote] : [] }]);
     expect(await why(plural, object)).toBe(troubles[0]?.text);
   });
 

@@ -17,6 +17,7 @@ import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { PRIMARY_LINK_DELETED_HINT } from '../../spec/lint/overridden-network.ts';
 import { type Cluster, type NodeSpec, hasIdentity } from '../../spec/model.ts';
+import { eitherCardKeys, isSelectedByOwnMac } from '../../spec/network/card-swap.ts';
 import { SYNC_MANIFESTS } from '../core/consent/consent.ts';
 import { findingAboutNode } from '../core/step/node-finding.ts';
 import { wrongMachineMessage } from '../core/step/wrong-machine.ts';
@@ -60,6 +61,7 @@ export function observationFindings(
           ...diskFindings(cluster, { node, observed, config: rendered.get(node.name)?.config ?? '' }),
           ...installerFindings(node, observed, rendered.get(node.name)?.config ?? ''),
           ...linkFindings(cluster, node, observed),
+          ...absentCardFindings(node, observed),
           ...outdatedSubnetFindings(node, observed, rendered.get(node.name)?.config ?? ''),
           ...usedAddressFindings(cluster, node, observed),
           ...configFindings(node, observed),
@@ -167,6 +169,26 @@ export function installDiskFindings({ node, observed, config }: InstallingNode):
     case 'none':
       return [];
   }
+}
+
+/** A second MAC that the machine lacks is most likely meant to prepare a swap, which it does not. */
+function absentCardFindings(node: NodeSpec, { reached, facts }: NodeObservation): readonly Finding[] {
+  const [{ macs }, present = []] = [node.identity, valueOf(facts.identity)?.macs];
+  const [own, ...others] = macs.filter((mac) => present.includes(mac));
+  const absent = macs.filter((mac) => !present.includes(mac));
+  if (reached.kind !== 'secure' || own === undefined || others.length > 0 || absent.length === 0) return [];
+  if (!isSelectedByOwnMac(node)) return [];
+  const keys = eitherCardKeys(node, [own, ...absent])?.map((line) => `\`${line}\``);
+  return [
+    findingAboutNode(node, {
+      ...byRule('mac-selects-no-link'),
+      message: `${node.name}: only the first \`mac\` selects the link, so the list does not prepare the node for the card ${absent.join(', ')}`,
+      hint:
+        keys === undefined
+          ? `\`ichor runbook ${node.name}\` describes a swap.`
+          : `To prepare a swap, write ${keys.join(' and ')}.`,
+    }),
+  ];
 }
 
 function linkFindings(cluster: Cluster, node: NodeSpec, observed: NodeObservation): readonly Finding[] {

@@ -88,3 +88,32 @@ test('of the services that wait, only those are named that wait for no other of 
 
   expect(serviceWaits(services)).toEqual(['cri waits for volume "/var/lib" to be mounted']);
 });
+
+const FRAMES = Array.from({ length: 40 }, () => ['raft.(*node).run(0xc00036a9c0)', '\traft/node.go:352 +0xab2']).flat();
+const PANIC = 'panic: tocommit(19) is out of range [lastIndex(14)]';
+const JSON_FATAL = '{"level":"fatal","msg":"cannot open","error":"no space"}';
+
+test.each([
+  ['a panic', [PANIC, 'goroutine 9 [running]:', ...FRAMES], PANIC],
+  ['a fatal error', [PANIC, ...FRAMES, 'fatal error: out of memory', ...FRAMES], 'fatal error: out of memory'],
+  ['a fatal line before its last words', [JSON_FATAL, 'closing'], JSON_FATAL],
+  ['another error after the panic of an earlier start', [PANIC, ...FRAMES, 'no such file'], 'no such file'],
+])('a crash with %s is quoted by its cause', async (_, log, cause) => {
+  const message = CRASH.replace(
+    /last log .*/,
+    `last log ${JSON.stringify(
+      log
+        .slice(-4)
+        .join('\n')
+        .replace(/^[^]*\n(?=no such)/, ''),
+    )})`,
+  );
+  const services = [
+    { id: 'etcd', state: 'Waiting', events: [message, message].map((one) => ({ state: 'Waiting', message: one })) },
+  ];
+  const source = { session: { logs: () => log }, options: {}, services };
+
+  const problems = await readServiceProblems(Object.assign(Object.create(null), source));
+
+  expect(problems.map((problem) => problem.message)).toEqual([`etcd keeps crashing: ${cause}`]);
+});

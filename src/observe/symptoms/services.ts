@@ -1,5 +1,6 @@
 /** Problems of Talos' services: an image that cannot be pulled, a crash loop, a start that has failed for good. */
 import type { ServiceInfo } from '../../talos-api/port.ts';
+import { condenseFatal, fatalLine } from './fatal-line.ts';
 import { condenseMessage, readLog, removeEscapes, type NodeProblem, type ProblemSource } from './problem.ts';
 import { parseRefusal } from './refused-setting.ts';
 
@@ -50,7 +51,7 @@ function supersedesPullError(line: string, service: string, image: string): bool
 
 export function readServiceProblems(source: ProblemSource): Promise<readonly NodeProblem[]> {
   const problems = source.services.flatMap((service) => serviceProblem(service) ?? []);
-  return Promise.all(problems.map((problem) => withEtcdRefusal(source, problem)));
+  return Promise.all(problems.map((problem) => withCauseFromLog(source, problem)));
 }
 
 /** What the services that have not started wait for. A service that waits for another waiting one is left out, since that one has the cause. */
@@ -64,16 +65,28 @@ export function serviceWaits(services: readonly ServiceInfo[]): readonly string[
     .map(({ id, what }) => `${id} waits for ${condenseMessage(what)}`);
 }
 
-/** Searches etcd's log for a rejected flag. etcd prints its usage text after that error, so the last line does not show the cause. */
-async function withEtcdRefusal(source: ProblemSource, problem: NodeProblem): Promise<NodeProblem> {
-  if (problem.service !== 'etcd' || problem.kind !== 'crash' || problem.refused !== undefined) return problem;
-  const log = await readLog(source, { id: 'etcd', tailLines: 50 });
+/** A fatal error of the Go runtime prints the stack of every goroutine. */
+const CRASH_LOG_LINES = 3_000;
+const USAGE_LINES = 50;
+
+/** The end of a log, which Talos quotes, does not show the cause if a stack trace or etcd's usage text follows it. */
+async function withCauseFromLog(source: ProblemSource, problem: NodeProblem): Promise<NodeProblem> {
+  const { kind, service: id = '' } = problem;
+  if (kind !== 'crash' || problem.refused !== undefined) return problem;
+  const log = await readLog(source, { id, tailLines: CRASH_LOG_LINES });
   // Stop at a JSON line: etcd logs JSON only after accepting its flags, so earlier errors are obsolete.
-  const line = log.findLast((text) => text.startsWith('{') || parseRefusal(text) !== undefined) ?? '';
+  const usage = id === 'etcd' ? log.slice(-USAGE_LINES) : [];
+  const line = usage.findLast((text) => text.startsWith('{') || parseRefusal(text) !== undefined) ?? '';
   const refused = parseRefusal(line);
-  return refused === undefined
+  if (refused !== undefined) return { ...problem, message: `${id} keeps crashing: ${condenseMessage(line)}`, refused };
+  return withFatalLine(problem, log);
+}
+
+export function withFatalLine(problem: NodeProblem, log: readonly string[]): NodeProblem {
+  const line = problem.kind === 'crash' && problem.refused === undefined ? fatalLine(log, problem.message) : undefined;
+  return line === undefined
     ? problem
-    : { ...problem, message: `etcd keeps crashing: ${condenseMessage(line)}`, refused };
+    : { ...problem, message: `${problem.service} keeps crashing: ${condenseFatal(line)}` };
 }
 
 /** `Error running Containerd(kubelet), going to restart forever: task "kubelet" failed: exit code 1 (last log "…")` */

@@ -1,6 +1,7 @@
 /** Static pods that crash or whose image cannot be pulled, as the kubelet reports them to Talos. This works without the Kubernetes API. */
 import * as z from 'zod';
 import { count, defineKind, readAll, text } from '../../talos-api/resources/kind.ts';
+import { condenseFatal, fatalLine } from './fatal-line.ts';
 import { condenseMessage, readLog, type NodeProblem, type ProblemSource } from './problem.ts';
 import { parseRefusal } from './refused-setting.ts';
 import { PULL_HINT } from './services.ts';
@@ -61,11 +62,11 @@ async function podProblem(source: ProblemSource, pod: Pod): Promise<NodeProblem 
   const mayBeHandover =
     log.length === 0 ? /^kube-(controller-manager|scheduler)$/.test(service) : handover !== undefined;
   if (mayBeHandover && (pod.restartCount ?? 0) < HANDOVER_RESTARTS) return undefined;
-  const line = handover ?? log.at(-1) ?? '';
+  const line = handover ?? (refused === undefined ? fatalLine(log) : undefined) ?? log.at(-1) ?? '';
   return {
     kind: 'crash',
     service,
-    message: `${service} keeps crashing${line === '' ? '' : `: ${condenseMessage(line)}`}`,
+    message: `${service} keeps crashing${line === '' ? '' : `: ${condenseFatal(line)}`}`,
     hint: `\`ichor logs NODE ${service}\` shows its log.`,
     ...(handover !== undefined && service !== 'kube-apiserver' && { isHandover: true }),
     ...(refused && { refused: { ...refused, image: pod.image } }),

@@ -52,7 +52,7 @@ export const NODE_KEYS: KeyEntries = {
     'never',
   ],
   'nodes.NAME.mac': [
-    'The MAC address, or a list of them. It identifies the machine, and selects the link that gets `address`.',
+    'The MAC address, or a list of them. It identifies the machine, and the first selects the link that gets `address`.',
     'none',
     '"00:23:24:00:00:01"',
     'varies',

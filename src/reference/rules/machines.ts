@@ -178,6 +178,11 @@ export const MACHINE_RULES = {
     'Set `mac` or `link`.',
     { breaks: ['install'] },
   ],
+  'mac-selects-no-link': [
+    'notice',
+    'The list under `mac` has a card that the machine lacks. Only the first selects the link.',
+    'To prepare a new card or mainboard, write the keys that `ichor runbook` shows.',
+  ],
   'link-down': [
     'warning',
     'The link that gets the address has no carrier.',

@@ -19,6 +19,8 @@ import { ciliumCrashesOn } from './cilium.ts';
 
 /** Pods are evicted from an unreachable node after this long (`DefaultTolerationSeconds`). */
 const UNREACHABLE_MS = 300_000;
+/** The taint evicts the pods, and the garbage collector deletes them by force (kubernetes pkg/controller/podgc). */
+const OUT_OF_SERVICE = 'node.kubernetes.io/out-of-service';
 /** How long a pod takes to stop, unless its annotation says otherwise. */
 const STOP_MS = 2_000;
 /** A simulator-only annotation: how many seconds the pod takes to stop. */
@@ -177,11 +179,12 @@ export function markTerminating(pod: Tree, now: number): Tree {
   return { ...pod, metadata };
 }
 
-/** Whether the pod can be removed: it has stopped and has no finalizers, or its Node is gone. */
+/** Whether the pod can be removed: it has stopped and has no finalizers, or its Node is gone or out of service. */
 function hasEnded({ cluster, now }: ClusterSnapshot, pod: Tree): boolean {
   const name = textAt(pod, 'spec', 'nodeName');
   const node = name === undefined ? undefined : cluster.kubernetes.nodes[name];
   if (name !== undefined && node === undefined) return true;
+  if (node?.isKubeletUp === false && node.taints.some(({ key }) => key === OUT_OF_SERVICE)) return true;
   if (!isDeleting(pod) || listAt(pod, 'metadata', 'finalizers').length > 0) return false;
   if (node === undefined) return true;
   const graceMs = (numberAt(pod, 'metadata', 'deletionGracePeriodSeconds') ?? 0) * 1_000;

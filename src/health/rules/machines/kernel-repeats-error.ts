@@ -1,3 +1,4 @@
+import { readDiskErrors } from '../../disk-errors.ts';
 import { conditional, inspect } from '../../remedy.ts';
 import { describeRepeats, kernelError } from '../../repeated-errors.ts';
 import { matcherOf, type Rule } from '../../rule.ts';
@@ -15,17 +16,19 @@ export const kernelRepeatsError: Rule = {
   reads: ['logs'],
   normalDuring: ['boot'],
   title: 'The kernel keeps logging an error',
-  why: 'The doctor has no rule for this message. A failing disk, cable, memory module or driver often shows this way first.',
+  why: 'The doctor has no rule for this message. A failing cable, memory module or driver often shows this way first.',
   remedy: [
     inspect('ichor talosctl NODE -- dmesg'),
-    ' shows the lines around it. If it names a disk, copy its data first. ',
+    ' shows the lines around it. ',
     conditional('ichor reboot NODE --reboot-mode powercycle'),
     ' resets the devices. If the error returns, reseat or replace the device, or update its firmware.',
   ],
   find: onNodes((node, evidence) => {
     const now = node.now ?? evidence.at;
-    const errors = (node.logs?.['kernel'] ?? []).flatMap(({ at, text: line }) => {
-      const text = now - at < RECENT_MS ? kernelError(line) : undefined;
+    const { explained } = readDiskErrors(node);
+    const errors = (node.logs?.['kernel'] ?? []).flatMap((line) => {
+      const { at } = line;
+      const text = now - at < RECENT_MS && !explained.has(line) ? kernelError(line.text) : undefined;
       return text === undefined || OWN_RULES.some((matches) => matches(text)) ? [] : { at, text };
     });
     return { evidence: describeRepeats(errors, now) };

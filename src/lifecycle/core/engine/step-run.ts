@@ -374,6 +374,7 @@ export class StepRun {
       clearNode: (whenEmpty?: () => Promise<void>) => this.#clearNode(observation, signal, whenEmpty),
     };
     await engine.lease?.prepareFor(step);
+    await this.#causes.noteCrashes(observation, signal);
     let outcome: ActionOutcome;
     try {
       outcome = await action.run(step, context).finally(() => {

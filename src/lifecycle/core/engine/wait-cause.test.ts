@@ -1,4 +1,6 @@
 import { expect, test } from 'vitest';
+import { read } from '../../../observe/facts/observation.ts';
+import { bindStep } from '../../subjects.ts';
 import { WaitCauses } from './wait-cause.ts';
 
 const DIAGNOSED_AT = 70_000;
@@ -34,4 +36,44 @@ test.each([
   );
 
   expect(cause?.rule).toBe(rule);
+});
+
+test.each([
+  ['the same crash, with other figures', 'panic: tocommit(19)', 'panic: tocommit(23)', 60],
+  ['another crash', 'panic: tocommit(19)', 'no route to host', undefined],
+  ['a crash that is new', undefined, 'panic: tocommit(19)', undefined],
+])("a reboot's wait ends only when a crash is back: %s", async (_, before, after, endsAfterS) => {
+  let [now, crash] = [0, before];
+  const event = () => ({ state: 'Waiting', message: `going to restart forever: exit code 2 (last log "${crash}")` });
+  const session = {
+    serviceList: async () => [{ id: 'etcd', state: 'Waiting', events: crash === undefined ? [] : [event(), event()] }],
+    listResources: async () => [],
+    getResource: async () => undefined,
+    logs: () => [],
+  };
+  const reached = { kind: 'secure', address: '10.0.4.11' };
+  const reach = { reach: async () => ({ kind: 'open', reached, session }) };
+  const seen = (bootId: string) => {
+    const facts = { bootId: read(bootId, ''), stage: read({ stage: 'booting', ready: false }, '') };
+    return { nodes: [{ node: 'cp-1', reached, facts }] } as never;
+  };
+  const round = {
+    diagnoses: { request() {}, seenTwice: () => [], since: () => [] },
+    disruptions: { inProgress: () => [] },
+    open: new Set(),
+    endedAt: new Map(),
+  };
+  const step = { kind: 'restart-node', node: 'cp-1', impact: 'reboot', args: {}, estimateMs: 0, waitsFor: [] };
+  const tools = { clock: { now: () => now }, cluster: { nodes: [] }, confirmed: new Set(), reach };
+  const causes = new WaitCauses(tools as never, bindStep(step as never), round as never);
+  const { signal } = new AbortController();
+  await causes.noteCrashes(seen('first'), signal);
+  causes.noteCall(seen('first'));
+  crash = after;
+
+  let endedAfterS: number | undefined;
+  for (now = 15_000; now < 600_000 && endedAfterS === undefined; now += 15_000)
+    if ((await causes.current({ what: 'its boot' }, seen('second'), false, signal))?.isFinal) endedAfterS = now / 1_000;
+
+  expect(endedAfterS).toBe(endsAfterS);
 });

@@ -16,7 +16,8 @@ import type { StepTools } from '../step/step-context.ts';
 import { traitsOf } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
 import { DIAGNOSIS_PAUSE_MS, type Diagnoses } from './diagnoses.ts';
-import type { Wait } from './step-wait.ts';
+import { ReturningCrashes } from './returning-crash.ts';
+import { RECOVERY_WAIT, type Wait } from './step-wait.ts';
 import type { DisruptionLog } from './disrupted-nodes.ts';
 import { consentToken } from '../consent/consent.ts';
 
@@ -60,6 +61,7 @@ export class WaitCauses {
   /** When those problems, or the nodes that answer, last changed. */
   #changed: { readonly at: number; readonly key: string };
   #bootWaits: string | undefined;
+  #crashes: ReturningCrashes | undefined;
 
   constructor(tools: Tools, step: Step, round: RoundState) {
     this.#tools = tools;
@@ -75,6 +77,14 @@ export class WaitCauses {
     const node = seen && nodeIn(seen, this.#step.node ?? '');
     if (node === undefined || valueOf(node.facts.stage)?.stage !== 'booting') this.#bootWaits = undefined;
     return this.#problems.length === 0 ? this.#bootWaits : undefined;
+  }
+
+  /** Remembers the crashes of a node that the step is about to take down. A ready node is not asked. */
+  async noteCrashes(seen: Observation, signal: AbortSignal): Promise<void> {
+    const node = nodeIn(seen, this.#step.node ?? '');
+    if (this.#beforeCall !== undefined || traitsOf(this.#step).takesNodeDown !== true) return;
+    if (node?.reached.kind !== 'secure' || valueOf(node.facts.stage)?.ready !== false) return;
+    this.#crashes = new ReturningCrashes(await this.#problemsOn(node.node, signal));
   }
 
   /** Discards what is known, which the step's call has made stale. */
@@ -108,6 +118,8 @@ export class WaitCauses {
     this.#round.diagnoses.request(changedAt);
     const deadEnd = this.#deadEnd(wait, nodes, hasActed);
     const cause = deadEnd?.cause ?? this.#causeOn(nodes, changedAt, { isEarly: now - this.#since < EXCUSED_MS, isDue });
+    const crash = hasActed && deadEnd === undefined ? this.#crashThatIsBack(wait, now) : undefined;
+    if (crash !== undefined) return { rule: cause?.rule ?? 'check-fails', ...crash, isCrashLoop: true, isFinal: true };
     return (
       cause && {
         rule: cause.rule,
@@ -115,6 +127,18 @@ export class WaitCauses {
         hint: cause.remedy,
         isCrashLoop: hasCrash(this.#problems),
         isFinal: deadEnd !== undefined,
+      }
+    );
+  }
+
+  #crashThatIsBack(wait: Wait, now: number): Pick<WaitCause, 'message' | 'hint'> | undefined {
+    // The step waits for other nodes, or its own is back and the cluster recovers.
+    if (wait.nodes !== undefined || wait.hint === RECOVERY_WAIT.hint || isPlannedOutage(this.#step)) return undefined;
+    const crash = this.#crashes?.lasting(this.#problems, traitsOf(this.#step).needsComponents ?? [], now);
+    return (
+      crash && {
+        message: `${this.#step.node} has rebooted, and the same crash is back: ${crash.message}`,
+        hint: `\`ichor doctor\` also reads the kernel's log, and lists the other ways to renew ${crash.service}.`,
       }
     );
   }

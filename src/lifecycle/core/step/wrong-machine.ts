@@ -1,5 +1,6 @@
 /** Messages for a different machine answering at a node's address, whether found while planning or while waiting. */
 import type { IchorErrorCode } from '../../../base/errors.ts';
+import { shellWord } from '../../../base/shell-word.ts';
 import type { Reached } from '../../../observe/facts/observation.ts';
 
 export type WrongMachine = Reached & { readonly kind: 'foreign' | 'mistaken' };
@@ -20,7 +21,7 @@ export function wrongMachineMessage(node: string, { kind, address, why }: WrongM
     : {
         rule: 'identity-mismatch',
         message: `${node}: the machine at ${address} is a different machine: ${why}`,
-        hint: 'Nothing is sent to this machine. If new hardware replaces the node, switch the old machine off first and wait a minute. Otherwise correct `mac`, `uuid` or `serial`, or specify the right address with `--at`.',
+        hint: `Nothing is sent to this machine. If the node keeps its disk and only gets a new mainboard or card, follow \`ichor runbook ${shellWord(node)}\`. If another machine replaces it, switch the old machine off first and wait a minute. Otherwise correct \`mac\`, \`uuid\` or \`serial\`, or specify the right address with \`--at\`.`,
       };
 }
 
