@@ -67,7 +67,7 @@ describe('what the views of health read', () => {
   const database = (status: object): LiveObject => live({ spec: { instances: 2 }, status });
   const unscheduled = [{ type: 'Scheduled', status: 'False', message: 'insufficient storage' }];
 
-  test.each<readonly [string, LiveObject, boolean | undefined, string?]>([
+  test.each<readonly [string, LiveObject, boolean | undefined, string]>([
     ['cephclusters', said('HEALTH_ERR', { OSD_FULL: { message: '1 full osd(s)' } }), true, '1 full osd(s)'],
     ['cephclusters', said('HEALTH_ERR', { error: { message: 'timed out', severity: 'Urgent' } }), true, 'timed out'],
     ['cephclusters', warns('PG_AVAILABILITY'), true, 'PG_AVAILABILITY'],
@@ -76,13 +76,13 @@ describe('what the views of health read', () => {
     ['cephclusters', warns('OSDMAP_FLAGS', 'noout flag(s) set'), false, 'noout flag(s) set'],
     ['cephclusters', warns('OSD_NEARFULL'), false, 'OSD_NEARFULL'],
     ['cephclusters', warns('PG_DEGRADED'), false, 'PG_DEGRADED'],
-    ['cephclusters', warns('RECENT_CRASH'), undefined],
-    ['cephclusters', warns('PG_NOT_DEEP_SCRUBBED'), undefined],
-    ['volumes', live({ status: { robustness: 'faulted' } }), true],
+    ['cephclusters', warns('RECENT_CRASH'), undefined, ''],
+    ['cephclusters', warns('PG_NOT_DEEP_SCRUBBED'), undefined, ''],
+    ['volumes', live({ status: { robustness: 'faulted' } }), true, ''],
     ['volumes', live({ status: { robustness: 'degraded', conditions: unscheduled } }), false, 'insufficient storage'],
     ['clusters', database({ readyInstances: 0, phase: 'Not enough disk space' }), true, 'Not enough disk space'],
     ['clusters', database({ readyInstances: 0, phase: 'Setting up primary' }), false, 'Setting up primary'],
-    ['clusters', database({ readyInstances: 1 }), false],
+    ['clusters', database({ readyInstances: 1 }), false, ''],
   ])('%s %j closes the gate exactly if it is a trouble', async (plural, object, isOutage, quote) => {
     const objects = {
       ...EMPTY_KUBERNETES.objects,

@@ -202,6 +202,12 @@ export const KUBERNETES_BEHAVIOURS: readonly Behaviour[] = [
     source: 'a simplification of the simulator',
   },
   {
+    name: 'out-of-service',
+    what: "A StatefulSet's pod stays on a dead node until its Node has the out-of-service taint. It is then deleted at once.",
+    mark: 'read in source',
+    source: 'kubernetes pkg/controller/podgc/gc_controller.go',
+  },
+  {
     name: 'longhorn-memory',
     what: 'Longhorn keeps a wiped disk not Ready until it is removed, keeps its Node after the Kubernetes Node is deleted, and rebuilds no detached volume by default.',
     mark: 'read in source',
