@@ -62,6 +62,12 @@ export interface Vm {
   chooseInBootMenu(entry: string): Promise<void>;
   /** Cuts the power, and leaves the system disk blank. */
   replaceSystemDisk(): Promise<void>;
+  /** The data disk, which has this device name and a volume at this folder, fails under a pod's writes until the next start. */
+  failDataDisk(device: string, folder: string): Promise<void>;
+  /** The machine must be off. */
+  fitBoard(board: 'first' | 'spare'): void;
+  /** Starts the machine, and adds these `ip=` arguments in the boot menu. */
+  startWithArgument(argument: string): Promise<void>;
   /** Creates a file below /var, as a pod with a hostPath does. */
   createFile(path: string): Promise<void>;
 }

@@ -42,6 +42,21 @@ function backendOf(cluster: RealCluster, close: Backend['close']): Backend {
 function vmOf(cluster: RealCluster): Vm {
   const kubectl = (...args: readonly string[]): Promise<string> =>
     cluster.output('kubectl', '--namespace=kube-system', ...args);
+  const removeWriter = (...flags: readonly string[]): Promise<string> =>
+    kubectl('delete', 'pod/writer', '--ignore-not-found', ...flags);
+  const startWriter = async (folder: string, script: string, phase: string): Promise<void> => {
+    const volumeMounts = [{ name: 'host', mountPath: folder }];
+    const spec = {
+      nodeName: VM.name,
+      hostNetwork: true,
+      containers: [{ name: 'writer', image: 'busybox', command: ['sh', '-c', script], volumeMounts }],
+      volumes: [{ name: 'host', hostPath: { path: folder } }],
+    };
+    // An interrupted scenario may have left one.
+    await removeWriter();
+    await kubectl('run', 'writer', '--image=busybox', '--restart=Never', `--overrides=${JSON.stringify({ spec })}`);
+    await kubectl('wait', 'pod/writer', `--for=jsonpath={.status.phase}=${phase}`, '--timeout=3m');
+  };
   return {
     setFault: (fault) => cluster.vm.setFault(fault),
     chooseInBootMenu: (entry) => cluster.vm.chooseInBootMenu(entry),
@@ -52,22 +67,18 @@ function vmOf(cluster: RealCluster): Vm {
         '/installer install',
       ),
     async createFile(path) {
-      const folder = dirname(path);
-      const command = ['sh', '-c', `echo written > ${path} && sync`];
-      const spec = {
-        nodeName: VM.name,
-        hostNetwork: true,
-        containers: [
-          { name: 'writer', image: 'busybox', command, volumeMounts: [{ name: 'host', mountPath: folder }] },
-        ],
-        volumes: [{ name: 'host', hostPath: { path: folder } }],
-      };
-      const remove = (): Promise<string> => kubectl('delete', 'pod/writer', '--ignore-not-found');
-      // An interrupted scenario may have left one.
-      await remove();
-      await kubectl('run', 'writer', '--image=busybox', '--restart=Never', `--overrides=${JSON.stringify({ spec })}`);
-      await kubectl('wait', 'pod/writer', '--for=jsonpath={.status.phase}=Succeeded', '--timeout=3m');
-      await remove();
+      await startWriter(dirname(path), `echo written > ${path} && sync`, 'Succeeded');
+      await removeWriter();
+    },
+    async failDataDisk(_, folder) {
+      await startWriter(folder, `while true; do echo written > ${folder}/busy; sync; sleep 1; done`, 'Running');
+      await cluster.vm.failDataDisk();
+      await wait(15_000);
+      await removeWriter('--force', '--grace-period=0');
+    },
+    fitBoard: (board) => cluster.vm.fitBoard(board),
+    async startWithArgument(argument) {
+      await Promise.all([cluster.vm.addBootArgument(argument), cluster.start(VM.name)]);
     },
   };
 }

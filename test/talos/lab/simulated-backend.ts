@@ -10,6 +10,8 @@ import type { MachineDefinition } from '../../../src/sim/definition.ts';
 import { createSimFactories } from '../../../src/sim/factory/factories.ts';
 import { machinesFor } from '../../../src/sim/from-cluster.ts';
 import { filesOf } from '../../../src/sim/machine/files.ts';
+import type { Machine } from '../../../src/sim/machine/state.ts';
+import { updateMachine } from '../../../src/sim/machine/turn.ts';
 import { createSimulation, type Simulation } from '../../../src/sim/simulation.ts';
 import { createInProcessNetwork } from '../../../src/sim/transports/in-process.ts';
 import { machineAt } from '../../../src/sim/transports/reach.ts';
@@ -17,7 +19,7 @@ import type { TalosNodeSession } from '../../../src/talos-api/port.ts';
 import type { SecretsBundle } from '../../../src/talos/secrets-bundle.ts';
 import { loadSound } from '../../support/cluster-file.ts';
 import { createInProcessConnector } from '../../../src/talos-api/in-process.ts';
-import { addressOf, clusterFile, nodeNames, SITE, VM, vmKindOf } from '../cluster/site.ts';
+import { addressOf, clusterFile, macOf, nodeNames, SITE, VM, vmKindOf } from '../cluster/site.ts';
 import type { Backend, Blueprint, Machines, Vm, Witness } from './backend.ts';
 import { createBusyClock, runOnSimulation, type Place } from './simulated-command.ts';
 import type { Latencies } from '../../../src/sim/latencies.ts';
@@ -146,7 +148,38 @@ export function vmOf(simulation: Simulation): Vm {
     },
     boots: () => simulation.view(VM.name).machine.boots,
     isInstalling: async () => simulation.view(VM.name).machine.run?.installer !== undefined,
+    ...hardwareOf(simulation),
     createFile: async (path) => simulation.fault(VM.name, { kind: 'file', path }),
+  };
+}
+
+function hardwareOf(simulation: Simulation): Pick<Vm, 'failDataDisk' | 'fitBoard' | 'startWithArgument'> {
+  const change = (part: Partial<Machine>): void => simulation.act(VM.name, (turn) => updateMachine(turn, part));
+  let first: Machine | undefined;
+  return {
+    async failDataDisk(device) {
+      for (const line of [
+        `I/O error, dev ${device}, sector 2048 op 0x1:(WRITE) flags 0x0 phys_seg 1 prio class 2`,
+        `XFS (${device}1): Filesystem has been shut down due to log error (0x2).`,
+      ])
+        simulation.fault(VM.name, { kind: 'kernel-log', line });
+    },
+    fitBoard(board) {
+      const { machine } = simulation.view(VM.name);
+      first ??= machine;
+      const { mac, uuid } = board === 'spare' ? VM.spareBoard : { mac: macOf(VM.name), uuid: first.definition.uuid };
+      const links = machine.definition.links.map((link) => ({ ...link, mac }));
+      change({ definition: { ...machine.definition, uuid, links }, leases: first.leases, kernelLog: [] });
+    },
+    async startWithArgument(argument) {
+      const [ip = '', , gateway = '', , , name] = argument.replace(/.*ip=/, '').split(':');
+      const cards = simulation.view(VM.name).machine.definition.links;
+      const named = cards.filter(({ mac }) => name === `enx${mac.replaceAll(':', '')}`);
+      change({
+        leases: named.map(({ name: link }) => ({ kind: 'static', isOfPlatform: true, link, ip, prefix: 24, gateway })),
+      });
+      simulation.power(VM.name, 'on');
+    },
   };
 }
 

@@ -39,6 +39,7 @@ import { vmInstall, vmDestroy, vmNetboot, vmRebuild } from './vm-installs.ts';
 import { vmExtensionConfig } from './vm-extension-config.ts';
 import { kubernetesArguments } from './kubernetes-arguments.ts';
 import { vmClaims } from './vm-claims.ts';
+import { vmHardware } from './vm-hardware.ts';
 import { vmNetbootApart } from './vm-netboot-apart.ts';
 import { vmConfigReboot, vmExtension, vmFailingInstaller, vmRollback, vmUpgrade } from './vm-upgrades.ts';
 import { vmLockedVolume, vmStateEncryption, vmVolumeEdits, vmVolumes } from './vm-volumes.ts';
@@ -159,6 +160,7 @@ export const SCENARIOS: readonly Scenario[] = [
   // Needs a blank data disk.
   vmVolumeEdits,
   vmClaims,
+  vmHardware,
   vmVolumes,
   vmConfigReboot,
   vmLockedVolume,

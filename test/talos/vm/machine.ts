@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { existsSync, mkdirSync, rmSync, truncateSync, readFileSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join, relative, resolve } from 'node:path';
+import { setTimeout as wait } from 'node:timers/promises';
 import { stripVTControlCharacters } from 'node:util';
 import { stringify } from 'yaml';
 import { firstBootImageOf } from '../../../src/images/node-image.ts';
@@ -82,6 +83,7 @@ export class VirtualMachine {
     truncateSync(join(VM_FOLDER, 'data'), VM.dataDisk.sizeBytes);
     if (this.kind.role === 'alone') fillDataDisk();
     if (this.kind.firmware === 'secure-boot') fitSecureBoot();
+    this.fitBoard('first');
     this.setFault('none');
   }
 
@@ -107,16 +109,41 @@ export class VirtualMachine {
   /** Waits until the boot loader shows its menu, and starts this entry: a UKI's name, or GRUB's `A` or `B`. The choice holds for one boot. */
   async chooseInBootMenu(entry: string): Promise<void> {
     const { shown, names, keysFor } = this.kind.firmware === 'bios' ? GRUB_MENU : SYSTEMD_BOOT_MENU;
-    const said = (): string => readFileSync(this.#host.consoleOf(VM.name), 'latin1');
-    const earlier = said().length;
-    const menu = await poll('the boot menu', async () => shown.exec(said().slice(earlier))?.[1], {
-      intervalMs: 200,
-      timeoutMs: 900_000,
-    });
+    const menu = await this.#nextMenu(shown);
     const entries = [...new Set(stripVTControlCharacters(menu).toLowerCase().match(names))];
     const index = entries.indexOf(entry.toLowerCase());
     if (index < 0) throw new Error(`the boot menu has ${entries.join(', ')}, and not ${entry}`);
     writeFileSync(join(VM_FOLDER, 'keyboard'), `${keysFor(index)}\r`);
+  }
+
+  /** Waits for the menu of systemd-boot, and starts its default entry with more kernel arguments. */
+  async addBootArgument(argument: string): Promise<void> {
+    await this.#nextMenu(SYSTEMD_BOOT_MENU.shown);
+    // The firmware drops keys that come faster than the editor redraws its line. The spaces fit either end of that line.
+    for (const key of `e ${argument} \r`) {
+      writeFileSync(join(VM_FOLDER, 'keyboard'), key);
+      await wait(250);
+    }
+  }
+
+  #nextMenu(shown: RegExp): Promise<string> {
+    const said = (): string => readFileSync(this.#host.consoleOf(VM.name), 'latin1');
+    const earlier = said().length;
+    return poll('the boot menu', async () => shown.exec(said().slice(earlier))?.[1], {
+      intervalMs: 200,
+      timeoutMs: 900_000,
+    });
+  }
+
+  /** Every request to the data disk fails until the next start. Its content stays. */
+  failDataDisk(): Promise<void> {
+    return tellMonitor('drive_del drive-scsi1');
+  }
+
+  /** From the next start on, it has this board's MAC and UUID. The firmware keeps its boot entries. */
+  fitBoard(board: 'first' | 'spare'): void {
+    if (board === 'spare') writeFileSync(join(VM_FOLDER, 'spare-board'), '');
+    else rmSync(join(VM_FOLDER, 'spare-board'), { force: true });
   }
 
   /** Copies the disks, the firmware's variables and the TPM. The machine must be off. */

@@ -56,17 +56,19 @@ export async function qemuCommand(
   { role, firmware }: VmKind,
 ): Promise<readonly string[]> {
   const hasTwoCards = existsSync(join(VM_FOLDER, 'second-card'));
+  const firstBoard = { mac: macOf(VM.name), uuid: '7d1c5a3e-94b2-4f68-a0c7-3e5b8d26f131' };
+  const board = existsSync(join(VM_FOLDER, 'spare-board')) ? VM.spareBoard : firstBoard;
   const options = [
     // Talos demands x86-64-v2. One emulated processor needs no locking, and a boot translates over 400 MB of code.
     hasKvm() ? '-accel kvm -cpu host -smp 2' : '-accel tcg,tb-size=2000 -cpu Nehalem,+aes,+pclmulqdq -smp 1',
     `-machine q35,sata=off,smbus=off,i8042=off -m ${role === 'worker' ? 3072 : 5120} -nodefaults -display none`,
-    '-uuid 7d1c5a3e-94b2-4f68-a0c7-3e5b8d26f131',
+    `-uuid ${board.uuid}`,
     '-serial stdio -monitor unix:monitor,server,nowait',
     FIRMWARE_OPTIONS[firmware],
     '-device virtio-rng-pci -device virtio-scsi-pci',
     hasTwoCards ? throughSwitch() : '-netdev tap,id=net0,ifname=tap0,script=no,downscript=no',
     // Without QEMU's ROM, which is iPXE, a network boot starts with the firmware's own PXE.
-    `-device virtio-net-pci,id=card0,netdev=net0,mac=${macOf(VM.name)},romfile=${fallback === 'network' ? ',bootindex=2' : ''}`,
+    `-device virtio-net-pci,id=card0,netdev=net0,mac=${board.mac},romfile=${fallback === 'network' ? ',bootindex=2' : ''}`,
     `${disk('system', 0)},bootindex=1`,
     disk('data', 1),
     // The kernel has no USB drivers, so a SCSI disk stands in for a USB drive.
