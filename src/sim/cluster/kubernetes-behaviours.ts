@@ -205,7 +205,7 @@ export const KUBERNETES_BEHAVIOURS: readonly Behaviour[] = [
     name: 'out-of-service',
     what: "A StatefulSet's pod stays on a dead node until its Node has the out-of-service taint. It is then deleted at once.",
     mark: 'read in source',
-    source: 'kubernetes pkg/controller/podgc/gc_controller.go',
+    source: 'kubernetes/kubernetes pkg/controller/podgc/gc_controller.go',
   },
   {
     name: 'longhorn-memory',
