@@ -149,7 +149,9 @@ const RULE_BY_ID = new Map(RULES.map((rule) => [rule.id, rule]));
 
 /** The names of the failed checks that only repeat one of these causes. */
 export function restatedChecks(causes: readonly Cause[], conditions: readonly Condition[]): ReadonlySet<string> {
-  const isRestated = ({ name, nodes: failing = [] }: Condition): boolean => {
+  const isRestated = ({ name, state, nodes: failing = [] }: Condition): boolean => {
+    // What a rule knows of a feature only makes its check wait, so a failure of that check is another fault.
+    if (state === 'failed' && name.startsWith('feature-')) return false;
     const stating = causes.filter(({ rule }) => RULE_BY_ID.get(rule)?.restates?.includes(name));
     return (
       stating.length > 0 &&
@@ -172,7 +174,8 @@ function isNormalIn(transition: RuleDetection, effect: RuleDetection): boolean {
 }
 
 function rankOf({ rule }: RuleDetection): number {
-  return COMPONENTS.indexOf(rule.component);
+  // The advice for another fault of a disk may be to wipe it.
+  return COMPONENTS.indexOf(rule.component) - (rule.id === 'disk-errors' ? 0.5 : 0);
 }
 
 function isFallback({ follows = [], component }: Rule): boolean {
@@ -190,6 +193,7 @@ function explains(cause: RuleDetection, effect: RuleDetection): boolean {
 
 /** True if `effect` is the failed check that reports the same fault. */
 function restates(cause: RuleDetection, { rule, subject = '' }: RuleDetection): boolean {
+  if (subject.startsWith('feature-')) return false;
   return rule.component === 'health' && cause.rule.restates?.includes(subject) === true;
 }
 
@@ -259,6 +263,8 @@ function widestFailureScope(found: readonly RuleDetection[]): FailureScope | und
 function summaryOf([{ summary, evidence, node }]: Problem, { nodes, message }: Fault): string {
   const names = nodeNames(nodes);
   const detail = nodes.length > 1 ? ` (${node}: ${evidence[0]})` : `: ${evidence[0]}`;
-  const text = summary?.(names, nodes.length > 1) ?? `${names && `${names}: `}${message}${detail}`;
+  const isRepeated = nodes.length <= 1 && evidence[0]?.startsWith(`${message}:`) === true;
+  const text =
+    summary?.(names, nodes.length > 1) ?? `${names && `${names}: `}${isRepeated ? evidence[0] : message + detail}`;
   return text.endsWith('.') ? text : `${text}.`;
 }

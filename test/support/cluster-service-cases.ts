@@ -1,5 +1,5 @@
 /** For each rule of src/health/rules/cluster-services.ts: evidence on which it fires, then close cases on which it is quiet. */
-import { all, cluster, facts, inside, kube, log, node, NOW, type Change } from './doctor-evidence.ts';
+import { all, cluster, facts, inside, kube, log, node, NOW, port, problem, type Change } from './doctor-evidence.ts';
 
 const HOUR = 3_600_000;
 const each = <T>(make: (value: T) => Change, ...values: readonly T[]): readonly Change[] =>
@@ -88,6 +88,15 @@ const probed = (fires: string, quiet: string): readonly Change[] =>
 const peer = (state: string, name = 'cp-1') => ({ name, state, endpoint: '' });
 const RELOAD = '[ERROR] plugin/reload: Corefile changed but reload failed';
 const WATCH = 'Failed to watch *v1.Service: Unauthorized';
+const ceph = (isOutage: boolean): Change =>
+  kube({
+    storage: { troubles: [{ gate: 'ceph', namespace: 'a', name: 'b', text: 'it is ill', quotes: [], isOutage }] },
+  });
+const longhornDisk = (part: object): Change => {
+  const disk = { node: 'w-1', path: '/var/mnt/longhorn', name: 'one', namespace: 'a', spec: {}, replicas: [], ...part };
+  return kube({ storage: { troubles: [], longhorn: { disks: [disk], volumes: [] } } });
+};
+const notReadyFor = (reason: string) => ({ notReady: { reason, message: reason } });
 
 export const CLUSTER_SERVICE_CASES: Readonly<Record<string, readonly Change[]>> = {
   'manifest-object-missing': [
@@ -180,7 +189,7 @@ export const CLUSTER_SERVICE_CASES: Readonly<Record<string, readonly Change[]>> 
     48 * HOUR,
   ),
   'kernel-repeats-error': SERIES.map((ages) =>
-    all(...ages.map((ageS) => log('kernel', `kern:     err: [T]: I/O error, dev sda, sector ${ageS}`, ageS * 1_000))),
+    all(...ages.map((ageS) => log('kernel', `kern:     err: [T]: EDAC MC0: 1 UE on page ${ageS}`, ageS * 1_000))),
   ),
   'pod-repeats-error': SERIES.map((ages) => {
     const lines = ages.map((ageS) => ({ at: NOW - ageS * 1_000, text: `level=error msg="map ${ageS} is full"` }));
@@ -317,6 +326,22 @@ export const CLUSTER_SERVICE_CASES: Readonly<Record<string, readonly Change[]>> 
     1450,
     1350,
   ),
+  'disk-errors': each(
+    (error) =>
+      all(
+        facts({ volumes: [{ id: 'EPHEMERAL', phase: 'ready', disk: '/dev/sda' }] }),
+        problem('crash', `kubelet keeps crashing: ${error}`, 'kubelet'),
+      ),
+    'input/output error',
+    'permission denied',
+  ),
+  'pods-on-dead-node': each((heldPods) => kube({ heldPods }), [{ node: 'w-1', name: 'a/b-0' }], []),
+  'node-out-of-service': [kube({ outOfService: ['w-1'] }), all(kube({ outOfService: ['w-1'] }), port('no-host'))],
+  'storage-unavailable': each(ceph, true, false),
+  'storage-degraded': each(ceph, false, true),
+  'longhorn-disk-broken': each(longhornDisk, notReadyFor('DiskFilesystemChanged'), notReadyFor('NodeNotReady')),
+  'longhorn-disk-full': each<object>(longhornDisk, { whyFull: 'no room' }, {}),
+  'longhorn-node-gone': each<object>(longhornDisk, { isNodeGone: true }, notReadyFor('NodeNotReady')),
   'pod-traffic-fails': probed('pod:cp-1', 'large:cp-1'),
   'pod-transfers-stall': probed('large:cp-1', 'pod:cp-1'),
   'service-traffic-fails': probed('service', 'dns'),

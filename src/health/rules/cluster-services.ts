@@ -47,6 +47,14 @@ import { kernelRepeatsError } from './machines/kernel-repeats-error.ts';
 import { podRepeatsError } from './objects/pod-repeats-error.ts';
 import { dnsForwardFails } from './objects/dns-forward-fails.ts';
 import { cniConfigLeftOver } from './traffic/cni-config-left-over.ts';
+import { storageUnavailable } from './storage/storage-unavailable.ts';
+import { storageDegraded } from './storage/storage-degraded.ts';
+import { longhornDiskBroken } from './storage/longhorn-disk-broken.ts';
+import { longhornDiskFull } from './storage/longhorn-disk-full.ts';
+import { longhornNodeGone } from './storage/longhorn-node-gone.ts';
+import { diskErrors } from './storage/disk-errors.ts';
+import { podsOnDeadNode } from './kubernetes/pods-on-dead-node.ts';
+import { nodeOutOfService } from './kubernetes/node-out-of-service.ts';
 
 export const CLUSTER_SERVICE_RULES: readonly Rule[] = [
   manifestObjectMissing,
@@ -96,4 +104,12 @@ export const CLUSTER_SERVICE_RULES: readonly Rule[] = [
   dnsForwardFails,
   cniConfigLeftOver,
   probeNotRun,
+  storageUnavailable,
+  storageDegraded,
+  longhornDiskBroken,
+  longhornDiskFull,
+  longhornNodeGone,
+  diskErrors,
+  podsOnDeadNode,
+  nodeOutOfService,
 ];

@@ -39,6 +39,7 @@ import { vmInstall, vmDestroy, vmNetboot, vmRebuild } from './vm-installs.ts';
 import { vmExtensionConfig } from './vm-extension-config.ts';
 import { kubernetesArguments } from './kubernetes-arguments.ts';
 import { vmClaims } from './vm-claims.ts';
+import { vmHardware } from './vm-hardware.ts';
 import { vmNetbootApart } from './vm-netboot-apart.ts';
 import { vmConfigReboot, vmExtension, vmFailingInstaller, vmRollback, vmUpgrade } from './vm-upgrades.ts';
 import { vmLockedVolume, vmStateEncryption, vmVolumeEdits, vmVolumeGrows, vmVolumes } from './vm-volumes.ts';
@@ -160,6 +161,7 @@ export const SCENARIOS: readonly Scenario[] = [
   vmVolumeEdits,
   vmVolumeGrows,
   vmClaims,
+  vmHardware,
   vmVolumes,
   vmConfigReboot,
   vmLockedVolume,
