@@ -63,3 +63,33 @@ test('an argument needs a mount for its file', async () => {
   expect(await verdict(withPatch(oidc()))).toEqual(['warning argument-refused']);
   expect(await verdict(withPatch(oidc(mount)))).toEqual([]);
 });
+
+const INIT = `talos: ${recommendedRelease()}, kubernetes: v1.37.3`;
+const gates = (list: string, component = 'apiServer'): string =>
+  withPatch(`{ cluster: { ${component}: { extraArgs: { feature-gates: "${list}" } } } }`);
+
+test.each([
+  ['a misspelt gate', gates('HPAScaleToZer=true')],
+  ['an invented gate in a list', gates('HPAScaleToZero=true, Teleport=false', 'scheduler')],
+  ['a gate in a document', withPatch(document('KubeControllerManagerConfig', 'extraArgs: { feature-gates: A=true }'))],
+  ['a gate in the kubelet’s config', withPatch(document('KubeletConfig', 'config: { featureGates: { A: true } }'))],
+  ['a gate of a later minor', `kubernetes: v1.33.4, ${gates('ContainerRestartRules=true')}`],
+])('%s fails the check, unless it is accepted', async (_, variation) => {
+  expect(await verdict(INIT, variation)).toEqual(['error feature-gate-unknown']);
+  expect(await verdict(INIT, variation, 'accept: [{ rule: feature-gate-unknown, reason: own build }]')).toEqual([]);
+});
+
+test.each([
+  ['v1.37.3', 'AllBeta=true,kube:HPAScaleToZero=true,WatchListClient=true,', []],
+  ['v1.36.3', 'HPAScaleToZero=true', []],
+  ['v1.36.3', 'Teleport=true', ['notice']],
+  ['v1.36.3', 'HPAScaleToZer=true', ['warning']],
+  ['v1.38.0', 'DynamicResourceAllocation=true', ['notice']],
+])('on Kubernetes %s, the gates %s are unchecked with %j', async (kubernetes, list, severities) => {
+  const talos = kubernetes === 'v1.38.0' ? 'v1.15.0' : recommendedRelease();
+  const findings = await checked(`talos: ${talos}, kubernetes: ${kubernetes}`, gates(list));
+
+  expect(findings.filter(({ rule }) => rule === 'feature-gate-unknown')).toMatchObject(
+    severities.map((severity) => ({ severity, message: expect.stringContaining('is unchecked') })),
+  );
+});

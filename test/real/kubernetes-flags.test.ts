@@ -8,6 +8,7 @@ import {
   REMOVED_ARGUMENTS,
   REMOVED_GATES,
 } from '../../src/catalog/kubernetes-arguments.ts';
+import { gateVerdict, knownGates } from '../../src/catalog/kubernetes-gates.ts';
 import { KNOWN_ARGUMENTS } from '../../src/catalog/kubernetes-known-arguments.ts';
 import { real } from '../support/real.ts';
 import { kubernetesPrograms } from '../talos/cluster/kubernetes.ts';
@@ -60,6 +61,18 @@ describe.skipIf(real('kube-apiserver') === undefined).each(Object.values(KUBERNE
       expect(documented.filter(isRemoved)).toEqual([]);
       expect(removed.filter(isKnown)).toEqual([]);
     });
+
+    test('a feature gate is called known exactly if the programs know it', () => {
+      const documented = PROGRAMS.flatMap(([, one]) => run(one, '--help').match(/\b[A-Z]\w+(?==true\|false)/g) ?? []);
+      const known = knownGates(`v${version}`);
+      const later = knownGates('v1.99.0').filter((gate) => gateVerdict(gate, `v${version}`) === 'unknown');
+      const all = `--feature-gates=${known.map((gate) => `${gate}=true`).join()}`;
+
+      expect(documented.filter((gate) => gateVerdict(gate, `v${version}`) === 'unknown')).toEqual([]);
+      expect(later.filter(isKnown)).toEqual([]);
+      if (gateVerdict('Never', `v${version}`) === 'unknown')
+        expect(run('kubelet', all, '--config=/no/such/file')).not.toContain('unrecognized feature gate');
+    }, 120_000);
 
     test('the feature gates that the next minor removes are still known', () => {
       const next = REMOVED_GATES[`1.${Number(version.split('.')[1]) + 1}`]?.split(' ') ?? [];

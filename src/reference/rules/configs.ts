@@ -14,6 +14,12 @@ export const CONFIG_RULES = {
     'Correct or remove it.',
     { breaks: ['install', 'config', 'kubernetes'] },
   ],
+  'feature-gate-unknown': [
+    'warning or notice',
+    'This Kubernetes does not know a feature gate, which fails `check`. Or Ichor lacks the list of that minor, and the gate is unchecked.',
+    'Correct or remove the gate.',
+    { breaks: ['install', 'config', 'kubernetes'] },
+  ],
   'control-plane-setting-on-worker': [
     'warning',
     'A worker has a setting that only control planes use.',

@@ -9,7 +9,7 @@ describe('Kubernetes component arguments', () => {
     ['machine: { kubelet: { extraArgs: { config: /x } } }', 'Talos manages it'],
     ['machine: { kubelet: { extraArgs: { pod-infra-container-image: x } } }', 'Kubernetes 1.35'],
     ['machine: { kubelet: { extraArgs: { --v: "4" } } }', 'without dashes'],
-    ['machine: { kubelet: { extraArgs: { feature-gates: "A=true,AppArmor=true" } } }', 'AppArmor'],
+    ['machine: { kubelet: { extraArgs: { feature-gates: "AllBeta=true,AppArmor=true" } } }', 'AppArmor'],
     ['machine: { kubelet: { extraConfig: { featureGates: { CPUManager: true } } } }', 'CPUManager'],
     ['machine: { kubelet: { extraArgs: { node-labels: "a=b,node-role.kubernetes.io/x=" } } }', 'may not set it'],
     [

@@ -2,17 +2,21 @@
 import { kubeletConfigProblem } from '../../catalog/kubelet-config.ts';
 import { apiRemovedIn, runtimeConfigVersions } from '../../catalog/kubernetes-apis.ts';
 import { argumentProblem, gateRemovedIn, type KubernetesComponent } from '../../catalog/kubernetes-arguments.ts';
+import { gateVerdict, knownGates } from '../../catalog/kubernetes-gates.ts';
+import { nearest, oneTypoAway } from '../../catalog/nearest.ts';
+import { minorOf } from '../../catalog/version.ts';
 import type { EffectiveComponent } from '../../talos/effective/kubernetes.ts';
 import type { EffectiveConfig } from '../../talos/effective/effective-config.ts';
 import { listAt, mapAt, textAt } from '../../talos/effective/accessors.ts';
 import type { Finding } from '../finding.ts';
 import type { NodeSpec } from '../model.ts';
 import { isRefusedToKubelets } from './registration.ts';
-import type { ConfigRule, ConfiguredCluster } from './rule.ts';
+import type { ConfigOrigin, ConfigRule, ConfiguredCluster } from './rule.ts';
 import { findingIn } from './rule.ts';
 
 export const kubernetesComponentRules: readonly ConfigRule[] = [
   { name: 'the arguments of Kubernetes components are valid', check: checkComponents },
+  { name: 'Kubernetes knows the feature gates', check: checkGates },
 ];
 
 const COMPONENT_INFO: Readonly<
@@ -25,12 +29,15 @@ const COMPONENT_INFO: Readonly<
 };
 const COMPONENTS = ['kubelet', 'apiServer', 'controllerManager', 'scheduler'] as const;
 
+function componentsOf({ role }: NodeSpec): readonly KubernetesComponent[] {
+  return role === 'controlplane' ? COMPONENTS : ['kubelet'];
+}
+
 function checkComponents(cluster: ConfiguredCluster): readonly Finding[] {
   return cluster.nodes.flatMap((node) => {
     const config = cluster.configOf(node);
     if (config === undefined) return [];
-    const own = node.role === 'controlplane' ? COMPONENTS : (['kubelet'] as const);
-    return own.flatMap((component) =>
+    return componentsOf(node).flatMap((component) =>
       [...problemsOf(node, component, config.kubernetes.parts[component]), ...unseenFiles(component, config)].map(
         ({ argument, message, hint, isCertain = true }) =>
           findingIn(
@@ -42,20 +49,75 @@ function checkComponents(cluster: ConfiguredCluster): readonly Finding[] {
               hint: hint ?? 'Correct or remove the setting in the patch.',
               node: node.name,
             },
-            {
-              node,
-              config: [
-                [...COMPONENT_INFO[component].path, 'extraArgs', argument],
-                [...COMPONENT_INFO[component].path, 'extraConfig', argument],
-                ['extraArgs', argument],
-                ['config', argument],
-              ],
-              spec: [['nodes', node.name]],
-            },
+            originOf(node, component, argument),
           ),
       ),
     );
   });
+}
+
+function originOf(node: NodeSpec, component: KubernetesComponent, argument: string): ConfigOrigin {
+  const { path } = COMPONENT_INFO[component];
+  return {
+    node,
+    config: [
+      [...path, 'extraArgs', argument],
+      [...path, 'extraConfig', argument],
+      ['extraArgs', argument],
+      ['config', argument],
+    ],
+    spec: [['nodes', node.name]],
+  };
+}
+
+/** An unknown gate fails `check`, but stops no run: a node may have another image, which knows it. */
+function checkGates(cluster: ConfiguredCluster): readonly Finding[] {
+  return cluster.nodes.flatMap((node) =>
+    componentsOf(node).flatMap((component) => {
+      const part = cluster.configOf(node)?.kubernetes.parts[component];
+      return (part === undefined ? [] : gatesIn(part)).flatMap(({ argument, gate }) => {
+        const problem = gateProblem(`${COMPONENT_INFO[component].name} of \`${node.name}\``, gate, node.kubernetes);
+        if (problem === undefined) return [];
+        const origin = originOf(node, component, argument);
+        return {
+          ...problem,
+          ...findingIn(cluster, { ...problem, rule: 'feature-gate-unknown', node: node.name }, origin),
+        };
+      });
+    }),
+  );
+}
+
+function gateProblem(
+  subject: string,
+  gate: string,
+  kubernetes: string,
+): (Pick<Finding, 'severity' | 'message' | 'failsCheck'> & { readonly hint: string }) | undefined {
+  const verdict = gateVerdict(gate, kubernetes);
+  if (verdict === 'known' || gateRemovedIn(gate, kubernetes) !== undefined) return undefined;
+  const known = knownGates(kubernetes);
+  const version = `Kubernetes ${minorOf(kubernetes)}`;
+  const isUnknown = verdict === 'unknown';
+  const close = known.includes(gate) ? undefined : (isUnknown ? nearest : oneTypoAway)(gate, known);
+  const hint = close === undefined ? `Look it up in the feature gates of ${version}.` : `Did you mean ${close}?`;
+  if (isUnknown) {
+    const message = `${subject} does not start with the feature gate ${gate}: ${version} does not know it`;
+    return { severity: 'warning', message, hint, failsCheck: true };
+  }
+  const message = `the feature gate ${gate} for ${subject} is unchecked: Ichor does not have the list of ${version}`;
+  return { severity: close === undefined ? 'notice' : 'warning', message, hint };
+}
+
+/** In an argument, a gate may have the prefix `kube:`, the name of the component that all programs share. */
+function gatesIn({
+  args,
+  config,
+}: EffectiveComponent): readonly { readonly argument: string; readonly gate: string }[] {
+  const inArgs = (args['feature-gates'] ?? [])
+    .flatMap((list) => list.split(','))
+    .map((pair) => ({ argument: 'feature-gates', gate: (pair.split('=')[0] ?? '').trim().replace(/^(kube)?:/, '') }));
+  const inConfig = Object.keys(mapAt(config, 'featureGates')).map((gate) => ({ argument: 'featureGates', gate }));
+  return [...inArgs, ...inConfig].filter(({ gate }) => gate !== '');
 }
 
 interface ComponentProblem {
@@ -69,18 +131,15 @@ interface ComponentProblem {
 function problemsOf(
   { kubernetes, talos }: NodeSpec,
   component: KubernetesComponent,
-  { args, config }: EffectiveComponent,
+  part: EffectiveComponent,
 ): readonly ComponentProblem[] {
+  const { args, config } = part;
   const argumentProblems = Object.keys(args).flatMap((argument) => {
     const problem = argumentProblem(component, argument, kubernetes);
     if (problem === undefined) return [];
     return [{ argument, message: `the argument \`${argument}\`: ${problem.why}`, isCertain: problem.isCertain }];
   });
-  const inArgs = (args['feature-gates'] ?? [])
-    .flatMap((list) => list.split(','))
-    .map((gate) => ({ argument: 'feature-gates', gate: gate.split('=')[0]?.trim() ?? '' }));
-  const inConfig = Object.keys(mapAt(config, 'featureGates')).map((gate) => ({ argument: 'featureGates', gate }));
-  const gates = [...inArgs, ...inConfig].flatMap(({ argument, gate }) => {
+  const gates = gatesIn(part).flatMap(({ argument, gate }) => {
     const minor = gateRemovedIn(gate, kubernetes);
     return minor === undefined
       ? []
