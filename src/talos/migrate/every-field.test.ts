@@ -60,14 +60,24 @@ function patchWith(path: Path, value: unknown, at: Path = []): unknown {
   return typeof key === 'number' ? [inner] : { ...beside, [key]: inner };
 }
 
-/** False if the result is the same whatever the value, and no notice names the setting. */
+/** False if the result is the same whatever the value, and no loss names the setting. Other notices do not count: `check` omits them. */
 function isAccountedFor(patches: readonly unknown[], name: string): boolean {
   const results = patches.map((patch) => migrateConfig(stringify(patch), { from: 'v1.11', to: 'v1.14' }));
   const isReported = results.some(({ notices }) =>
-    notices.some(({ path, message }) => path !== '' && `${path} ${message}`.toLowerCase().includes(name.toLowerCase())),
+    notices.some(
+      ({ path, message, isLoss }) => isLoss === true && `${path} ${message}`.toLowerCase().includes(name.toLowerCase()),
+    ),
   );
   return isReported || new Set(results.map(({ text }) => text)).size > 1;
 }
+
+/** Talos 1.13 ignores these too, or heeds them only beside a field that is reported. */
+const WITHOUT_EFFECT = [
+  'machine.install.extensions.0.image',
+  'machine.install.bootloader',
+  'machine.install.grubUseUKICmdline',
+  'cluster.apiServer.disablePodSecurityPolicy',
+];
 
 test('no field of Talos 1.13 goes in silence', () => {
   const leaves = leavesOf({ kind: 'named', name: TABLE.kinds.get('v1alpha1')?.root ?? '' }, []);
@@ -81,7 +91,7 @@ test('no field of Talos 1.13 goes in silence', () => {
   });
 
   expect(leaves.length).toBeGreaterThan(250);
-  expect(lost.map(([path]) => path.join('.'))).toEqual([]);
+  expect(lost.map(([path]) => path.join('.'))).toEqual(WITHOUT_EFFECT);
 });
 
 const OIDC = { 'oidc-issuer-url': 'https://id.test', 'oidc-client-id': 'k8s', 'oidc-groups-claim': 'groups' };
@@ -100,4 +110,10 @@ test.each([
   }));
 
   expect(isAccountedFor(patches, name)).toBe(true);
+});
+
+test('a refusal of anonymous requests is reported, since Talos 1.14 answers its health checks', () => {
+  const patch = stringify({ cluster: { apiServer: { extraArgs: { 'anonymous-auth': 'false' } } } });
+
+  expect(migrateConfig(patch, { from: 'v1.13', to: 'v1.14' }).notices).toMatchObject([{ isLoss: true }]);
 });

@@ -39,6 +39,8 @@ const CARRIED = /^oidc-(issuer-url|client-id|(username|groups)-(claim|prefix)|re
 function droppedArguments(given: Arguments, gone: ReadonlySet<string>): readonly string[] {
   return [...gone].flatMap((name) => {
     const value = given.get(name)?.at(-1) ?? '';
+    if (name === 'anonymous-auth' && !isTrue(value))
+      return `${name} is dropped: by default Talos 1.14 answers anonymous requests for health checks only`;
     if (!name.startsWith('oidc-') || CARRIED.test(name) || value === '') return [];
     if (name === 'oidc-ca-file')
       return `${name} is dropped: put the text of ${value} into jwt[0].issuer.certificateAuthority of the KubeAuthenticationConfig`;
@@ -63,8 +65,6 @@ function authentication(given: Arguments, gone: Set<string>, notices: string[]):
   const allowsAnonymous = isTrue(given.get('anonymous-auth')?.at(-1));
   if (given.has('anonymous-auth')) gone.add('anonymous-auth');
   const jwt = openIdConnect(given, gone, notices);
-  if (given.has('anonymous-auth') && !allowsAnonymous)
-    notices.push('anonymous-auth is dropped: by default Talos 1.14 answers anonymous requests for health checks only');
   if (!allowsAnonymous && jwt === undefined) return undefined;
   return {
     anonymous: allowsAnonymous ? { enabled: true } : ANONYMOUS_HEALTH_CHECKS,
