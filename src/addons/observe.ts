@@ -1,6 +1,6 @@
 /** Compares an add-on in the cluster with the cluster file. The result names objects and keys, but never contains their values. */
 import { isDeepStrictEqual } from 'node:util';
-import { optional } from '../base/record.ts';
+import { fieldsOf, optional, textField } from '../base/record.ts';
 import { editText } from '../kubernetes/addons/conflicts.ts';
 import { differsFrom, editedFields, UNKNOWN_EDITOR } from '../kubernetes/addons/edits.ts';
 import { KindResolver } from '../kubernetes/addons/kinds.ts';
@@ -126,7 +126,13 @@ export function runningAddon({ name, version, release }: LiveAddon): RunningAddo
     chart: release.chart,
     revision: release.revision,
   };
-  return { name, ...optional('version', version), ...optional('release', revision) };
+  const kubeVersion = textField(fieldsOf(fieldsOf(release?.record['chart'])['metadata']), 'kubeVersion') || undefined;
+  return {
+    name,
+    ...optional('version', version),
+    ...optional('release', revision),
+    ...optional('kubeVersion', kubeVersion),
+  };
 }
 
 export function foreignAddon(addon: LiveAddon, recipe: Recipe | undefined): ForeignAddon | undefined {

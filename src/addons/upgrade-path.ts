@@ -1,4 +1,6 @@
 /** Upgrade restrictions set by the add-ons' upstream projects. */
+import satisfies from 'semver/functions/satisfies.js';
+import validRange from 'semver/ranges/valid.js';
 import { compareVersions, parseVersion } from '../catalog/version.ts';
 import type { RunningAddon } from '../kubernetes/addons/observe.ts';
 import type { Recipe } from './recipe.ts';
@@ -48,6 +50,19 @@ export function skippedMinor(product: string, change: VersionChange): string | u
   const distance = to.minor - from.minor;
   const skips = ONE_MINOR_AT_A_TIME.has(product) && from.major === to.major && Math.abs(distance) > 1;
   return skips ? `${from.major}.${from.minor + Math.sign(distance)}` : undefined;
+}
+
+/** Says which Kubernetes the add-on's chart needs, if this one is outside its `kubeVersion`. */
+export function rangeObstacle(
+  name: string,
+  { version, kubeVersion }: { readonly version: string; readonly kubeVersion?: string | undefined },
+  kubernetes: string,
+): string | undefined {
+  // Helm allows commas between the conditions of a version range, but the semver library needs spaces.
+  const range = kubeVersion?.replaceAll(/\s*,\s*/g, ' ');
+  if (range === undefined || validRange(range) === null || satisfies(kubernetes, range, { includePrerelease: true }))
+    return undefined;
+  return `${name} ${version} needs Kubernetes ${range}`;
 }
 
 /** The rollback hint for a failed update. */

@@ -1,5 +1,5 @@
 /** The releases of the add-ons whose version `ichor init` writes. A file without a version does not follow these tables: see each recipe. */
-import { isAtLeastMinor, minorOf } from './version.ts';
+import { isAtLeastMinor, minorOf, tryParseVersion } from './version.ts';
 
 export interface AddonRelease {
   /** The newest known patch release of its minor. */
@@ -50,4 +50,10 @@ export function oldestCiliumFor(kubernetes: string): string {
     isAtLeastMinor(kubernetesNewest, minorOf(kubernetes)),
   );
   return (tested ?? CILIUM_RELEASES[0]).version;
+}
+
+/** The minor that this Cilium must reach before Kubernetes goes to that version. Undefined if it has reached it. */
+export function ciliumNeededFor(kubernetes: string, cilium: string): string | undefined {
+  const needed = minorOf(oldestCiliumFor(kubernetes));
+  return tryParseVersion(cilium) === undefined || isAtLeastMinor(cilium, needed) ? undefined : needed;
 }

@@ -30,6 +30,7 @@ export type NodeTrait =
   | 'secured-volumes'
   | 'encrypted-raw-volumes'
   | 'isolated-iscsi'
+  | 'longhorn-leaves-folder'
   | 'flannel'
   | 'unknown-cni'
   | 'flex-volumes'
@@ -211,6 +212,13 @@ const CHANGES: readonly Change[] = [
     severity: 'warning',
     text: 'etcd 3.7 requires all members at 3.6.11 or later, and Talos 1.13.0 has 3.6.9',
     before: 'Upgrade to the newest 1.13 first.',
+  },
+  {
+    version: '1.14',
+    about: has('longhorn-leaves-folder'),
+    severity: 'warning',
+    text: 'Longhorn’s replicas stay in /var/lib/longhorn, on EPHEMERAL. Only a reinstalled node starts with the volume `longhorn` of the patch',
+    before: 'To move them, add /var/mnt/longhorn as a disk in Longhorn, and evict the old one.',
   },
   {
     version: '1.14',

@@ -5,7 +5,7 @@
 import { isAtLeastMinor } from '../catalog/version.ts';
 import { releaseWithTables, type TalosMinor } from '../catalog/versions.ts';
 import { kubeletImage } from '../talos/generate/images.ts';
-import { deletedKinds } from './deleted-documents.ts';
+import { hasKubeletFields } from '../spec/deleted-documents.ts';
 import type { Cluster, NodeSpec, Patch } from '../spec/model.ts';
 import type { ResolvedFeature } from '../spec/node-features.ts';
 import { filledPatch, variablesIn } from '../spec/patch-variables.ts';
@@ -102,7 +102,7 @@ function hasLinkDocuments(node: NodeSpec): boolean {
 
 /** Extra kubelet mounts need `machine.kubelet` instead of KubeletConfig. The image must then be set there, or Talos picks its own version. */
 function kubeletImageSetting(node: NodeSpec, minor: TalosMinor): Setting {
-  const isDeleted = isAtLeastMinor(minor, '1.14') && deletedKinds(node).includes('KubeletConfig');
+  const isDeleted = isAtLeastMinor(minor, '1.14') && hasKubeletFields(node);
   const image = kubeletImage({ kubernetes: node.kubernetes.replace(/^v/, '') });
   return { from: ['kubernetes'], fragments: isDeleted ? [{ machine: { kubelet: { image } } }] : [] };
 }

@@ -11,10 +11,10 @@ import { migrateConfig, type MigrationNotice } from '../talos/migrate/migrate.ts
 import { excludesField } from '../talos/validate/rules/conflicts.ts';
 import type { ConfigDocument } from '../talos/values/document.ts';
 import type { WriteContext } from '../talos/values/write.ts';
-import { deletedKinds, deletesAnything } from './deleted-documents.ts';
+import { deletedKinds, deletesAnything } from '../spec/deleted-documents.ts';
 import { adaptLegacyFields } from './fitted-patch.ts';
 import { isShadowed, withFieldsJoined } from './split-fields.ts';
-import { patchedValues } from '../spec/patched.ts';
+import { patchedValues, patchesKey } from '../spec/patched.ts';
 import { once } from '../base/once.ts';
 import { isEmptyYaml } from '../base/yaml-text.ts';
 
@@ -112,9 +112,12 @@ export class OlderPatches {
       isTargetKept(field) &&
       !lossy.includes(field.path) &&
       [...present, ...patchedKinds()].some((kind) => excludesField(kind, field.path));
-    const isMigrated = isMigratedWhole(text);
+    const isWhole = isMigratedWhole(text);
+    // Talos sends `extraManifestHeaders` only for the manifests of the old field.
+    const isMigrated = ({ path }: MovedField): boolean =>
+      isWhole && !(path === 'cluster.extraManifests' && patchesKey({ patches }, 'extraManifestHeaders'));
     const unmigrated = fields
-      .filter((one) => !(asDocument?.(one) ?? (isMigrated || isReplaced(one) || isRefused(one) || isOverridden(one))))
+      .filter((one) => !(asDocument?.(one) ?? [isMigrated, isReplaced, isRefused, isOverridden].some((is) => is(one))))
       .map(({ path }) => path);
     if (unmigrated.length === fields.length) return text;
     const migrated = this.#read(text, unmigrated);

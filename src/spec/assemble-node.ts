@@ -33,7 +33,6 @@ import { resolveRelativeToFile, SECRET_HINT } from './secret-reference.ts';
 import { isRelativeSize, parseSize } from './size.ts';
 import { treeAt, type Path } from './tree.ts';
 import { SYSTEM_DISK_LINK, type VirtualMachine } from './virtual-machine.ts';
-import { withLegacyKubelet } from './kubelet-mounts.ts';
 
 export interface NodeAssembly extends AssembleInput {
   readonly name: string;
@@ -95,7 +94,7 @@ export function assembleNode(assembly: NodeAssembly): NodeSpec {
     }),
     ...(node.power && { power: powerOf(node.power, assembly.file) }),
     ...(node.notes && { notes: notesOf(node.notes) }),
-    patches: withLegacyKubelet(patchesOf(assembly), withVPrefix(node.talos ?? assembly.document.talos)),
+    patches: patchesOf(assembly),
     origin: originAt(tree, ['nodes', name]) ?? { layer: { kind: 'node', name } },
   };
   return withMeta(withNodeValues(spec), node.image ?? {}, assembly.network, (problem) =>

@@ -17,6 +17,7 @@ import { resolveRelativeToFile, parseSecretReference } from './secret-reference.
 import type { MapTree } from './tree.ts';
 import { readValuesFiles } from './values-files.ts';
 import { assembleBootstrap } from './bootstrap/assemble.ts';
+import { withLegacyKubelet } from './kubelet-mounts.ts';
 
 const DEFAULT_SECRETS = 'secrets.sops.yaml';
 /** Talos' default port for KubePrism, its node-local API server load balancer. */
@@ -32,7 +33,7 @@ export function assembleCluster(input: AssembleInput): {
   const nodes = spreadOverHosts(
     Object.entries(document.nodes).map(([name, node]) => assembleNode({ ...input, name, node, network, findings })),
   );
-  const cluster: Cluster = {
+  const written: Cluster = {
     name: document.name,
     file,
     endpoint: endpointOf(document, tree, findings),
@@ -64,6 +65,7 @@ export function assembleCluster(input: AssembleInput): {
     nodes,
     originOf: (path) => originAt(tree, path),
   };
+  const cluster = { ...written, nodes: nodes.map((node) => withLegacyKubelet(written, node)) };
   const addons = readAddonFiles(cluster, input.readThirdPartyFile);
   return { cluster: { ...cluster, addonFiles: addons.digests }, findings: [...findings, ...addons.findings] };
 }

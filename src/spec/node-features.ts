@@ -21,6 +21,7 @@ import { VARIABLES } from './patch-variables.ts';
 import { parseSecretReference } from './secret-reference.ts';
 import { KEY_SAMPLE, TEXT_SAMPLE, variableSamples } from './variable-samples.ts';
 import type { VirtualMachine } from './virtual-machine.ts';
+import { hasKubeletFields } from './deleted-documents.ts';
 import { patchedValues, patchesMention } from './patched.ts';
 
 export interface NodeFeature {
@@ -157,6 +158,7 @@ function featureContext(cluster: Cluster, node: NodeSpec, feature: Feature): Omi
         feature.ofNodes?.[node.name] !== undefined ||
         cluster.originOf(['features', feature.name, 'nodes']) !== undefined,
       ...(node.proxmox === undefined ? {} : { proxmox: proxmoxLocation(node.proxmox) }),
+      ...(hasKubeletFields(node) && { hasKubeletFields: true }),
       isPatched: (word) => patchesMention(node, word),
     },
     cluster: {

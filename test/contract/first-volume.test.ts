@@ -152,11 +152,11 @@ test('a wipe of the directory is refused, since it would leave the files', async
 });
 
 test.each([
-  ['longhorn-needs-volume', ''],
+  ['longhorn-needs-volume', 'patches: [{ apiVersion: v1alpha1, kind: KubeletConfig }]\n'],
   ['ephemeral-takes-all', 'volumes: { longhorn: { size: 20GiB, disk: system } }\n'],
-])('the hint of %s gives Longhorn a volume without a wipe', async (rule, volumes) => {
+])('the hint of %s gives Longhorn a volume without a wipe', async (rule, cause) => {
   const feature = 'features: { longhorn: true }\n';
-  const { findings } = await loadConfigured({ path: 'cluster.yaml', readFile: () => PLAIN + feature + volumes });
+  const { findings } = await loadConfigured({ path: 'cluster.yaml', readFile: () => PLAIN + feature + cause });
   const patch = /`(\{apiVersion.*?)`/.exec(findings.find((one) => one.rule === rule)?.hint ?? '')?.[1];
 
   const { plan } = await (await edited(`${feature}patches: [${patch}]\n`, plain)).plan();

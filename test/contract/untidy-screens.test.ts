@@ -109,7 +109,9 @@ describe('findings', { timeout: 120_000 }, () => {
 
   test('the same error on three nodes is printed and counted once', async () => {
     const ichor = await commandsOn(
-      homeCluster({ more: 'features: { longhorn: { install: true } }\n' }).replace('v1.13.9', 'v1.14.7'),
+      homeCluster({
+        more: 'features: { longhorn: { install: true } }\npatches: [{ apiVersion: v1alpha1, kind: KubeletConfig }]\n',
+      }).replace('v1.13.9', 'v1.14.7'),
     );
 
     const checked = await ichor('check', 1);

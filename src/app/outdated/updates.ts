@@ -2,10 +2,8 @@
  * Chooses each component's newest patch and newest compatible version. Each choice is compatible with both the current and the chosen versions
  * of the other components, so any subset can be written. Pure.
  */
-import satisfies from 'semver/functions/satisfies.js';
-import validRange from 'semver/ranges/valid.js';
-import { skippedMinor } from '../../addons/upgrade-path.ts';
-import { FLUX_RELEASES, oldestCiliumFor } from '../../catalog/addon-releases.ts';
+import { rangeObstacle, skippedMinor } from '../../addons/upgrade-path.ts';
+import { ciliumNeededFor, FLUX_RELEASES } from '../../catalog/addon-releases.ts';
 import { compareVersions, minorOf, tryParseVersion } from '../../catalog/version.ts';
 import { kubernetesRange, supportsKubernetes, versionAdvice } from '../../catalog/versions.ts';
 import type { Component } from './components.ts';
@@ -118,8 +116,8 @@ function kubernetesObstacle(kubernetes: string, other: Component): string | unde
       : `Talos ${file} supports Kubernetes only up to ${kubernetesRange(file).newest}`;
   const [version] = currentVersions(other);
   if (other.nodes !== undefined || version === undefined) return undefined;
-  const tested = minorOf(oldestCiliumFor(kubernetes));
-  if (name === 'cilium' && compare(version, tested) < 0) return `upgrade Cilium to ${tested} first`;
+  const needed = name === 'cilium' ? ciliumNeededFor(kubernetes, version) : undefined;
+  if (needed !== undefined) return `upgrade Cilium to ${needed} first`;
   return rangeObstacle(
     name,
     releases.find((release) => compare(release.version, version) === 0) ?? { version },
@@ -131,14 +129,6 @@ function skippedMinorObstacle(component: Component, { version: to }: Release): s
   const [from = ''] = currentVersions(component);
   const next = tryParseVersion(from) && tryParseVersion(to) && skippedMinor(component.name, { from, to });
   return next && `it must be upgraded one minor version at a time, so apply ${next} first`;
-}
-
-function rangeObstacle(name: string, { version, kubeVersion }: Release, kubernetes: string): string | undefined {
-  // Helm allows commas between the conditions of a version range, but the semver library needs spaces.
-  const range = kubeVersion?.replaceAll(/\s*,\s*/g, ' ');
-  if (range === undefined || validRange(range) === null || satisfies(kubernetes, range, { includePrerelease: true }))
-    return undefined;
-  return `${name} ${version} needs Kubernetes ${range}`;
 }
 
 /** A minor beyond the table needs at least what the newest one in it needs. A patch release needs no more than its minor. */

@@ -18,9 +18,13 @@ export function nodeLabels(node: FeatureNode, labels: Readonly<Record<string, st
 }
 
 export function kubeletArguments(node: FeatureNode, extraArgs: Readonly<Record<string, string>>): FeatureDocument {
-  return isAtLeastMinor(node.talos, '1.14')
+  return hasKubeletDocument(node)
     ? talosDocument('KubeletConfig', { extraArgs })
     : { machine: { kubelet: { extraArgs } } };
+}
+
+export function hasKubeletDocument({ talos, hasKubeletFields }: FeatureNode): boolean {
+  return isAtLeastMinor(talos, '1.14') && hasKubeletFields !== true;
 }
 
 export function serviceConfig(

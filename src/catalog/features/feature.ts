@@ -57,6 +57,8 @@ export interface FeatureNode {
   readonly isChosen?: boolean;
   /** The location of the node's VM on Proxmox VE, if the cluster file gives it. */
   readonly proxmox?: { readonly host?: string; readonly vmid?: number; readonly url?: string };
+  /** True if the config has no KubeletConfig, so that the kubelet's settings belong under `machine.kubelet` on every Talos. */
+  readonly hasKubeletFields?: boolean;
   /** True if a key or value of a user patch has the word. Ichor then leaves that setting to the user. */
   isPatched(word: string): boolean;
 }
@@ -172,6 +174,8 @@ export interface FeatureDefinition {
   readonly mergesLast?: boolean;
   /** The feature makes the kubelet delete unused images before the disk fills up. */
   readonly clearsImages?: boolean;
+  /** True if the feature's config has `machine.kubelet.extraMounts`. */
+  readonly mountsIntoKubelet?: (use: FeatureUse) => boolean;
   /** Names of the ExtensionServiceConfig documents that `config` makes. */
   readonly serviceConfigs?: readonly string[];
   readonly lint?: (use: FeatureUse) => readonly FeatureRemark[];

@@ -3,7 +3,7 @@ import { byRule } from '../../reference/rules/rules.ts';
 import { EARLY_IMAGE_CLEARING } from '../image-space.ts';
 import { isAtLeastMinor } from '../version.ts';
 import { PERSISTENCE_TEST, type FeatureAddon } from './addon.ts';
-import { directoryPatchText, talosDocument } from './documents.ts';
+import { directoryPatchText, hasKubeletDocument, talosDocument } from './documents.ts';
 import type { FeatureDefinition, FeatureDocument, FeatureRemark, FeatureUse } from './feature.ts';
 import { featureNodeLabels, featureNodeSelector, lintTolerations, storageNodes, tolerationsOf } from './in-cluster.ts';
 import { textOption } from './options.ts';
@@ -36,6 +36,7 @@ export const LONGHORN: FeatureDefinition = {
     ],
   }),
   clearsImages: true,
+  mountsIntoKubelet: mountsFolder,
   files: (uses) => [
     {
       name: 'values.yaml',
@@ -147,18 +148,31 @@ function chartValues(uses: readonly FeatureUse[]): FeatureDocument {
   };
 }
 
-function longhornDocuments({ options, node }: FeatureUse): readonly FeatureDocument[] {
+function longhornDocuments(use: FeatureUse): readonly FeatureDocument[] {
+  const { options, node } = use;
   if (textOption(options, 'engine') === 'v2') return [];
   // Longhorn always keeps its engine binaries in /var/lib/longhorn, which new 1.14 clusters mount noexec.
   const executable = isAtLeastMinor(node.talos, '1.14')
     ? [talosDocument('VolumeConfig', { name: 'EPHEMERAL', mount: { secure: false } })]
     : [];
-  // From 1.14 on KubeletConfig has no extra mounts, so the linter requires a volume instead.
-  if (hasVolume(options, node) || isAtLeastMinor(node.talos, '1.14') || node.isPatched('/var/lib/longhorn'))
-    return executable;
+  if (!mountsFolder(use) || hasKubeletDocument(node)) return executable;
   const path = '/var/lib/longhorn';
   const mount = { destination: path, type: 'bind', source: path, options: ['bind', 'rshared', 'rw'] };
   return [...executable, { machine: { kubelet: { extraMounts: [mount] } } }];
+}
+
+/** True if the replicas are in /var/lib/longhorn, and no patch mounts that folder. */
+function mountsFolder({ options, node }: FeatureUse): boolean {
+  return textOption(options, 'engine') !== 'v2' && !hasVolume(options, node) && !node.isPatched('/var/lib/longhorn');
+}
+
+/** True if only a new node's Longhorn gets the volume from a patch: one that began before Talos 1.14 has the folder. */
+export function leavesFolderAt114({ options, node }: FeatureUse): boolean {
+  return (
+    !node.isPatched('default-disks-config') &&
+    hasVolume(options, { ...node, talos: 'v1.14.0' }) &&
+    !hasVolume(options, { ...node, talos: 'v1.13.0' })
+  );
 }
 
 /**
@@ -182,12 +196,13 @@ function defaultDisk({ options, node }: FeatureUse): readonly FeatureDocument[] 
 /** Longhorn stops using all disks of a node under DiskPressure, so unused images must be deleted before that. */
 function earlyImageGcDocuments({ node }: FeatureUse): readonly FeatureDocument[] {
   if (node.isPatched('imageGCHighThresholdPercent')) return [];
-  return isAtLeastMinor(node.talos, '1.14')
+  return hasKubeletDocument(node)
     ? [talosDocument('KubeletConfig', { config: EARLY_IMAGE_CLEARING })]
     : [{ machine: { kubelet: { extraConfig: EARLY_IMAGE_CLEARING } } }];
 }
 
-function longhornLint({ options, node }: FeatureUse): readonly FeatureRemark[] {
+function longhornLint(use: FeatureUse): readonly FeatureRemark[] {
+  const { options, node } = use;
   const name = volumeOf(options);
   const volume = dataVolume(options, node);
   const isV2 = textOption(options, 'engine') === 'v2';
@@ -201,13 +216,12 @@ function longhornLint({ options, node }: FeatureUse): readonly FeatureRemark[] {
       },
     ];
   }
-  const hasFolder = !isAtLeastMinor(node.talos, '1.14') || node.isPatched('/var/lib/longhorn');
-  if (volume === undefined && options['volume'] === undefined && !hasFolder) {
+  if (options['volume'] === undefined && mountsFolder(use) && hasKubeletDocument(node)) {
     return [
       {
         ...byRule('longhorn-needs-volume'),
-        message: `Longhorn has nowhere to keep its data on \`${node.name}\`: from Talos 1.14 on no folder of the host can be mounted into the kubelet`,
-        hint: `Give it a spare disk: \`volumes: {longhorn: {disk: …}}\`. Or add this patch, which needs no wipe, and keeps the replicas on EPHEMERAL: \`${directoryPatchText(name)}\`.`,
+        message: `Longhorn’s folder /var/lib/longhorn cannot be mounted into the kubelet of \`${node.name}\`: a patch has a KubeletConfig, and Talos refuses mounts beside it`,
+        hint: `Write that patch under \`machine.kubelet\`, which keeps the replicas where they are. A new Longhorn can use a volume instead: \`volumes: {longhorn: {disk: …}}\`, or the patch \`${directoryPatchText(name)}\`.`,
       },
     ];
   }

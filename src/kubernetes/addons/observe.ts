@@ -15,6 +15,8 @@ export interface RunningAddon {
     readonly chart: string;
     readonly revision: number;
   };
+  /** The versions of Kubernetes that the running chart accepts, if it limits them. */
+  readonly kubeVersion?: string;
   /** Pending changes to the Helm release, apart from its version. */
   readonly changes?: readonly string[];
   /** Present while a change is pending. */

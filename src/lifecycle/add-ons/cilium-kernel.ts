@@ -69,7 +69,7 @@ function plannedCilium({ cluster, observation }: PlanInput, { args }: InstallSte
 }
 
 /** The Cilium in the cluster, whoever installed it and whatever the file says. */
-function runningCilium({ cluster, observation }: PlanInput): Cilium | undefined {
+export function runningCilium({ cluster, observation }: PlanInput): Cilium | undefined {
   const platform = observation.platform && valueOf(observation.platform);
   const agent = platform?.networkAgents.find(({ product }) => product === 'cilium');
   if (agent === undefined) return undefined;

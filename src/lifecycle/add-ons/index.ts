@@ -11,6 +11,7 @@ export { listApplications } from './application-urls.ts';
 export { withoutRepeatedFailures } from './chain-findings.ts';
 export { ciliumBeforeKernel, ciliumKernelFindings } from './cilium-kernel.ts';
 export { awaitApplications, findFirstSyncProblems } from './first-sync.ts';
+export { heldBackFindings } from './held-back.ts';
 export { pinnedLinks } from './pinned-links.ts';
 export { planAddons } from './plan-addons.ts';
 export { checkCheckout, findCheckoutBehind, withCheckoutBehind, type CheckoutVerdict } from './outdated-checkout.ts';

@@ -8,6 +8,7 @@ import { kubernetesImages } from '../../observe/machine-config/kubernetes-images
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { NodeSpec } from '../../spec/model.ts';
+import { heldBackFindings } from '../add-ons/index.ts';
 import type { Plan } from '../core/plan/plan.ts';
 import type { PlanInput } from '../core/step/draft.ts';
 import { lowestControlPlane } from '../kubernetes-upgrade/index.ts';
@@ -30,7 +31,8 @@ export interface PlannedVersions {
 
 export function planVersions(input: PlanInput, barred: ReadonlySet<string>): PlannedVersions {
   const { images = new Map<string, WantedImage>(), cluster } = input;
-  const path = versionPath(versionsIn(input));
+  const versions = versionsIn(input);
+  const path = versionPath(versions);
   const [stage] = path.stages;
   const kubernetes = tagOf(cluster.kubernetes);
   // Start no stage if the last one is unreachable, because some stages cannot be undone.
@@ -53,6 +55,7 @@ export function planVersions(input: PlanInput, barred: ReadonlySet<string>): Pla
           ),
         ]),
     ...upgradeNoteFindings(input, lastTalos),
+    ...(versions.kubernetes === undefined ? [] : heldBackFindings(input, path.stages, versions.kubernetes.runs)),
   ];
   const rest = {
     ...several,

@@ -3,6 +3,7 @@ import { optional } from '../../base/record.ts';
 import { upgradeNotes, type NodeTrait } from '../../catalog/changes.ts';
 import { EXTENSIONS, shortName } from '../../catalog/extensions/extensions.ts';
 import { isLoadedOnDemand, unlistedModules } from '../../catalog/extensions/modules.ts';
+import { leavesFolderAt114, LONGHORN } from '../../catalog/features/longhorn.ts';
 import { isContainer } from '../../catalog/platforms.ts';
 import { isBeyondTables, isNewerThanCatalogue, releaseOf, recommendedRelease } from '../../catalog/versions.ts';
 import { parseInstallerImage } from '../../images/urls.ts';
@@ -10,6 +11,7 @@ import { nodeIn, valueOf } from '../../observe/facts/observation.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
+import { featuresOf } from '../../spec/node-features.ts';
 import { configValues } from '../../talos/config-values.ts';
 import { effectiveConfig, type EffectiveConfig } from '../../talos/effective/effective-config.ts';
 import type { PlanInput } from '../core/step/draft.ts';
@@ -121,6 +123,8 @@ const SUBJECTS: Readonly<Record<NodeTrait, Test>> = {
   // Workload isolation is the default on new machines, but an upgraded node gets it only from a patch.
   'isolated-iscsi': ({ node, config, extensions }) =>
     extensions.includes('iscsi-tools') && config.host.isolatesWorkloads && patchesKey(node, 'workloadIsolation'),
+  'longhorn-leaves-folder': ({ cluster, node }) =>
+    featuresOf(cluster, node).some(({ definition, use }) => definition === LONGHORN && leavesFolderAt114(use)),
   flannel: onPlanes(({ config }) => config.kubernetes.cni.kind === 'flannel'),
   'unknown-cni': ({
     cluster: {

@@ -68,6 +68,7 @@ export const FEATURE_RULES = {
     'notice',
     'The Flux of `gitops.flux.version` is made for a newer Kubernetes.',
     'Upgrade Kubernetes, or choose an older Flux.',
+    { mattersTo: ['addon-update'] },
   ],
   'addon-values': [
     'warning',
@@ -128,8 +129,8 @@ export const FEATURE_RULES = {
   ],
   'longhorn-needs-volume': [
     'error',
-    'From Talos 1.14 on, Longhorn needs a user volume.',
-    'Declare a volume named `longhorn`. A spare disk needs no wipe, and neither does a patch with `volumeType: directory`.',
+    'Longhorn has no volume, and a KubeletConfig patch keeps its folder from being mounted into the kubelet.',
+    'Write that patch under `machine.kubelet`. For a new Longhorn, you can declare a volume named `longhorn` instead.',
   ],
   'longhorn-on-ephemeral': [
     'warning',

@@ -217,6 +217,12 @@ export const RUN_RULES = {
     'in-plan',
   ],
   'kubernetes-upgrade': ['error', 'Something blocks the Kubernetes upgrade.', "Follow the finding's hint."],
+  'kubernetes-held-back': [
+    'warning',
+    'The upgrade takes Kubernetes beyond what an add-on supports, so `ichor outdated` holds that version back.',
+    'Upgrade in the order that the finding gives.',
+    'in-plan',
+  ],
   'kubernetes-upgrade-follows': [
     'notice',
     'The planned changes unblock the Kubernetes upgrade, which then follows in the same run.',

@@ -6,7 +6,7 @@ import type { TalosMinor } from '../../catalog/versions.ts';
 import type { DiskSelector, NodeSpec } from '../../spec/model.ts';
 import { createPatchReader, mapAt } from '../../spec/patch-facts.ts';
 import { diskPathExpression } from '../../talos/disk-path.ts';
-import { deletedKinds } from '../deleted-documents.ts';
+import { deletedKinds } from '../../spec/deleted-documents.ts';
 import { diskExpression, installDiskSelector } from '../disk-expression.ts';
 import type { NodeImage } from './hardware.ts';
 import { compact, talosDocument, type Fragment, type Setting } from '../setting.ts';

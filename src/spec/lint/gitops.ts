@@ -78,7 +78,13 @@ function checkFluxSupport(cluster: Cluster): readonly Finding[] {
   const message = `Flux ${version} supports no Kubernetes before ${needed}, and this cluster has ${cluster.kubernetes}`;
   const fitting = newestFitting(FLUX_RELEASES, cluster.kubernetes);
   const hint = `Upgrade Kubernetes.${fitting === undefined ? '' : ` If this Flux does not run yet, use ${fitting} until then.`}`;
-  return [findingAt(cluster, { ...byRule('flux-unsupported'), message, hint }, ['gitops', 'flux', 'version'])];
+  return [
+    findingAt(cluster, { ...byRule('flux-unsupported'), addon: 'gitops', message, hint }, [
+      'gitops',
+      'flux',
+      'version',
+    ]),
+  ];
 }
 
 function checkFluxRepository(cluster: Cluster): readonly Finding[] {

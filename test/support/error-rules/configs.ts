@@ -153,9 +153,9 @@ export const CONFIG_ROWS: Rows = {
   ],
   'longhorn-needs-volume': [
     CANNOT,
-    'talos: v1.14.1, features: { longhorn: true }',
+    `talos: v1.14.1, features: { longhorn: true }, patches: [${document('KubeletConfig', 'extraArgs: { v: "2" }')}]`,
     volume('longhorn'),
-    `patches: [${document('KubeletConfig', '$patch: delete')}, { machine: { kubelet: { extraMounts: [{ source: /var/lib/longhorn, destination: /var/lib/longhorn, type: bind }] } } }]`,
+    'patches: [{ machine: { kubelet: { extraArgs: { v: "2" } } } }]',
   ],
   'longhorn-raw-volume': [CANNOT, 'features: { longhorn: { engine: v2 } }', volume('longhorn', 'RawVolumeConfig')],
   'nebula-shared-identity': [

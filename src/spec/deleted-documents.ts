@@ -1,8 +1,8 @@
 /** Finds the documents that the user's patches delete. */
 import { fieldsOf, textField } from '../base/record.ts';
-import type { NodeSpec } from '../spec/model.ts';
+import type { NodeSpec } from './model.ts';
 import { configValues } from '../talos/config-values.ts';
-import { patchedValues } from '../spec/patched.ts';
+import { patchedValues } from './patched.ts';
 
 /** True if any patch deletes a document or a field. */
 export function deletesAnything({ patches }: Pick<NodeSpec, 'patches'>): boolean {
@@ -17,4 +17,9 @@ export function deletedKinds(node: Pick<NodeSpec, 'patches'>): readonly string[]
     documents.map((document) => [textField(document, 'kind'), document['$patch'] === 'delete']),
   );
   return [...isDeleted].flatMap(([kind, is]) => (is ? (kind ?? []) : []));
+}
+
+/** True if the kubelet's settings belong under `machine.kubelet` on every Talos, because its document is deleted. */
+export function hasKubeletFields(node: Pick<NodeSpec, 'patches'>): boolean {
+  return deletedKinds(node).includes('KubeletConfig');
 }
