@@ -16,6 +16,9 @@ export interface BootPolicy {
 /** This kernel argument makes the Talos ISO halt if Talos is already installed. A schematic can remove the argument. */
 export const HALT_ARGUMENT = 'talos.halt_if_installed';
 
+/** From this minor on, maintenance mode can run one config and store another, so a medium installs any later Talos (docs/design/38). */
+export const INSTALLS_ANY_TALOS = '1.13';
+
 /** Booting Talos from a USB drive or other medium does not enter maintenance mode while the disk has a config. */
 export const USB_BEHIND_DISK =
   'An attached USB drive is a way back to maintenance mode only if it comes after the disk in the boot order';

@@ -145,11 +145,12 @@ test('defaults that a node lacks are not sent while the record of applied settin
 
 test('a machine that waits in an older Talos does not hold the later stages of the others', async () => {
   const spare = `${FILE}${line('w-2', 22)}`.replace('v1.33.6', 'v1.34.1');
+  const onlyOfNext = '{ apiVersion: v1alpha1, kind: SysctlConfig, params: { vm.swappiness: "1" } }';
   const first = await operatorWorld({ text: spare.replace(line('w-2', 22), '') });
   await first.apply();
   addSpareMachine(await operatorWorld({ text: spare }, { inside: first }), 'w-2', 'w-2');
   const run = await operatorWorld(
-    { text: spare.replace('v1.12.11', 'v1.14.1') },
+    { text: spare.replace('v1.12.11', 'v1.14.1').replace(/(w-2: \{)/, `$1 patches: [${onlyOfNext}],`) },
     { inside: first, confirmed: ['cp-1'] },
   );
   await run.clock.advance(2 * 60_000);

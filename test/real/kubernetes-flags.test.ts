@@ -64,7 +64,8 @@ describe.skipIf(real('kube-apiserver') === undefined).each(Object.values(KUBERNE
 
     test('a feature gate is called known exactly if the programs know it', () => {
       const documented = PROGRAMS.flatMap(([, one]) => run(one, '--help').match(/\b[A-Z]\w+(?==true\|false)/g) ?? []);
-      const known = knownGates(`v${version}`);
+      // Only the controller manager has this one.
+      const known = knownGates(`v${version}`).filter((gate) => !gate.startsWith('ControllerManagerRelease'));
       const later = knownGates('v1.99.0').filter((gate) => gateVerdict(gate, `v${version}`) === 'unknown');
       const all = `--feature-gates=${known.map((gate) => `${gate}=true`).join()}`;
 

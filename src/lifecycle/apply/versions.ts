@@ -9,6 +9,7 @@ import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { NodeSpec } from '../../spec/model.ts';
 import { heldBackFindings } from '../add-ons/index.ts';
+import { outdatedMediaFindings } from '../bring-up/index.ts';
 import type { Plan } from '../core/plan/plan.ts';
 import type { PlanInput } from '../core/step/draft.ts';
 import { lowestControlPlane } from '../kubernetes-upgrade/index.ts';
@@ -55,6 +56,7 @@ export function planVersions(input: PlanInput, barred: ReadonlySet<string>): Pla
           ),
         ]),
     ...upgradeNoteFindings(input, lastTalos),
+    ...outdatedMediaFindings(input, lastTalos),
     ...(versions.kubernetes === undefined ? [] : heldBackFindings(input, path.stages, versions.kubernetes.runs)),
   ];
   const rest = {

@@ -17,6 +17,7 @@ import { planMachine } from '../vms/index.ts';
 import { installDiskText, installLosses, installsToDisk, resolveInstallDisk, willInstall } from '../volumes/index.ts';
 import { outdatedInstalledVersion } from './boot-media.ts';
 import { mayClusterExist } from './existing-cluster.ts';
+import { routeFrom, type InstallRoute } from './install-route.ts';
 import { applyConfig } from './steps/apply-config.ts';
 import { reachNode } from './steps/reach-node.ts';
 import { waitConfigured, type WaitStep } from './steps/wait-configured.ts';
@@ -94,6 +95,7 @@ function planApply(draft: Draft, node: NodeSpec, observed: NodeObservation): voi
       ...(without.length > 0 && { without }),
       ...optional('endpoint', joiningEndpoint(draft.input.cluster, draft.input.observation)),
       ...optional('form', olderConfigVersion(draft, node)),
+      ...optional('medium', oldMedium(draft, node)?.talos),
       ...(mayRunAlready(draft, observed) && { mayRun: true }),
       ...(losses.length > 0 ? { destroys: losses, confirm: names } : {}),
     },
@@ -135,7 +137,22 @@ const configVersionOfNewCluster = memoizeByObject((draft: Draft): string | undef
 });
 
 function neededConfigVersion(draft: Draft, name: string): string | undefined {
+  const node = draft.input.cluster.nodes.find((one) => one.name === name);
+  const medium = node && oldMedium(draft, node);
+  if (medium?.route === 'old-form') return medium.talos;
   return outdatedInstalledVersion(nodeIn(draft.input.observation, name), configOf(draft, name));
+}
+
+/** The boot medium of a blank machine, if it cannot take the config as it is. */
+function oldMedium(
+  { input }: Draft,
+  node: NodeSpec,
+): { readonly talos: string; readonly route: InstallRoute['kind'] } | undefined {
+  const seen = nodeIn(input.observation, node.name);
+  const talos = seen?.reached.kind === 'maintenance' && willInstall(node, seen) ? valueOf(seen.facts.talos) : undefined;
+  if (talos === undefined) return undefined;
+  const { kind } = routeFrom(talos, { node, wanted: input.rendered.get(node.name), kubernetes: joiningVersion(input) });
+  return kind === 'direct' ? undefined : { talos, route: kind };
 }
 
 /** An unreachable machine may already be a running node, unless the cluster does not know it or does not exist yet. */

@@ -17,16 +17,17 @@ async function waitingIn(talos: string): Promise<Observation> {
 }
 
 test.each([
-  ['v1.9.0', true],
-  ['v1.11.5', true],
-  ['v1.12.4', false],
-  ['v1.13.9', false],
-  ['v1.19.0', false],
-])('Talos %s in maintenance mode is too old for the config: %s', async (talos, isRefused) => {
+  ['v1.9.0', 'it does not know HostnameConfig'],
+  ['v1.11.5', 'it does not know HostnameConfig'],
+  ['v1.12.4', 'it does not support Kubernetes'],
+  ['v1.13.9', undefined],
+  ['v1.19.0', undefined],
+])('Talos %s in maintenance mode is too old for the config: %s', async (talos, why) => {
   const findings = bootMediaFindings(CLUSTER, await waitingIn(talos), new Map([['cp-1', { config: CONFIG }]]));
 
-  expect(findings.map(({ severity, rule, node }) => [severity, rule, node])).toEqual(
-    isRefused ? [['error', 'boot-media-too-old', 'cp-1']] : [],
+  expect(findings).toMatchObject(
+    why === undefined
+      ? []
+      : [{ severity: 'error', rule: 'boot-media-too-old', node: 'cp-1', message: expect.stringContaining(why) }],
   );
-  if (isRefused) expect(findings[0]?.message).toContain('it does not know HostnameConfig');
 });

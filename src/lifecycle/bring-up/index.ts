@@ -21,6 +21,7 @@ export { etcdVolumes } from './etcd-checks.ts';
 export { mayClusterExist } from './existing-cluster.ts';
 export { newClusterFindings } from './kept-machines.ts';
 export { installDiskFindings, observationFindings } from './machine-checks.ts';
+export { guessedMediumFindings, nextMedium, outdatedMediaFindings } from './next-medium.ts';
 export { noTimeFindings } from './no-time.ts';
 export { planBringUp } from './plan-bring-up.ts';
 export { applyConfig, configToInstall, validateInstall } from './steps/apply-config.ts';

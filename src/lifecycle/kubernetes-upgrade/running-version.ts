@@ -7,7 +7,7 @@ import { controlPlanes } from '../../spec/model.ts';
 import type { PlanInput } from '../core/step/draft.ts';
 
 /** The version for a joining node if the control planes are behind the file. The node is later upgraded with them. */
-export function joiningVersion(input: PlanInput): string | undefined {
+export function joiningVersion(input: Pick<PlanInput, 'cluster' | 'observation'>): string | undefined {
   const runs = lowestControlPlane(input);
   return runs !== undefined && compareVersions(runs, input.cluster.kubernetes) < 0 ? runs : undefined;
 }

@@ -16,6 +16,7 @@ import type { Finding } from '../../spec/finding.ts';
 import { controlPlanes, type NodeSpec } from '../../spec/model.ts';
 import { installAddon, withoutRepeatedFailures } from '../add-ons/index.ts';
 import { planCluster } from '../apply/index.ts';
+import { guessedMediumFindings, nextMedium } from '../bring-up/index.ts';
 import { consentsOf } from '../core/plan/invariants.ts';
 import { barringFindings, subplanForNodes, type Plan, withoutSteps } from '../core/plan/plan.ts';
 import { publishConsents } from '../core/plan/pulled-images.ts';
@@ -75,11 +76,8 @@ export function announceBuild(draft: Draft, only: string | undefined): readonly 
         hint: `Nothing was changed. ${[...new Set(errors.flatMap(({ hint }) => hint ?? []))].join(' ')}`.trim(),
       },
     );
-  const rules = {
-    cluster: fleetOf(input),
-    observation: observationAfterWipes(input, steps, only),
-    confirmed: new Set<string>(),
-  };
+  const observation = observationAfterWipes(input, steps, only);
+  const rules = { cluster: fleetOf(input), observation, confirmed: new Set<string>() };
   for (const consent of plan.steps.flatMap((step) => consentsOf(step, rules))) requestConsent(draft, consent);
   draft.consents.push(...publishConsents(input, [...steps, ...plan.steps]));
   const node = input.cluster.nodes.find(({ name }) => name === only) ?? controlPlanes(input.cluster)[0];
@@ -101,7 +99,7 @@ export function announceBuild(draft: Draft, only: string | undefined): readonly 
   });
   const rebuilt = input.cluster.nodes.filter(({ name }) => (only ?? name) === name);
   const found = [
-    ...findingsAboutSteps(plan, { ...input, observation: rules.observation }),
+    ...findingsAboutSteps(plan, { ...input, observation }),
     ...[...plan.findings, ...(plan.accepted ?? [])].filter(
       ({ addon, rule }) => addon !== undefined || predictsFailure(RULES.get(rule)),
     ),
@@ -111,11 +109,17 @@ export function announceBuild(draft: Draft, only: string | undefined): readonly 
     // A failure of the build stops the wipes.
     ...warnings.map((one) => (one.stops === undefined ? one : { ...one, stops: steps.map(({ id }) => id) })),
     ...ofInstalls,
+    ...mediumFindings(draft),
     ...plan.findings.filter((one) => one.rule === 'installer-signature' && !isToldAlready(one)),
     ...upgradeNoteFindings(input, new Map(rebuilt.map(({ name, talos }) => [name, talos])), only === undefined),
     ...newerReleaseFindings(input),
     ...gainedDefaultFindings(input, plan.steps),
   ];
+}
+
+function mediumFindings({ input, steps }: Draft): readonly Finding[] {
+  const blank = resetNode.among(steps).flatMap(({ node, args }) => (args.systemDisk ? node : []));
+  return input.cluster.nodes.flatMap((node) => (blank.includes(node.name) ? guessedMediumFindings(input, node) : []));
 }
 
 function chartArguments(installs: readonly Step[]): { readonly charts?: Texts; readonly origins?: Texts } {
@@ -158,7 +162,8 @@ function observationAfterWipes(
     const isOwn = (step: Step): boolean => step.node === seen.node;
     const [reset, replaced] = [resetNode.among(wipes).find(isOwn), replaceSystemDisk.among(wipes).find(isOwn)];
     if (node !== undefined && replaced !== undefined) return withNewDisk(node, seen, replaced.args);
-    if (node !== undefined && reset !== undefined) return inMaintenance(node, seen, reset.args);
+    if (node !== undefined && reset !== undefined)
+      return inMaintenance(node, seen, reset.args, nextMedium({ observation }, node));
     if (only !== undefined) return seen;
     return { ...seen, facts: { ...seen.facts, kubernetesNode: unread<never>(WIPED) } };
   });
@@ -190,6 +195,7 @@ function inMaintenance(
   node: NodeSpec,
   { reached, facts }: NodeObservation,
   args: { readonly lostDisks: Texts; readonly lostVolumes: Texts; readonly systemDisk: boolean },
+  medium = node.boot.media?.talos,
 ): NodeObservation {
   const { identity, links, talos, schematic, extensions, kernelArgs, systemDisk, virtualMachine } = facts;
   const disks = (valueOf(facts.disks) ?? []).map(({ foreign, ...disk }) => {
@@ -198,7 +204,7 @@ function inMaintenance(
     return { ...disk, contents, ...(foreign && { foreign }) };
   });
   const booted = args.systemDisk
-    ? { talos: read(node.boot.media?.talos ?? node.talos, WIPED), systemDisk: read(null, WIPED) }
+    ? { talos: read(medium ?? node.talos, WIPED), systemDisk: read(null, WIPED) }
     : { talos, schematic, extensions, kernelArgs, systemDisk };
   return {
     node: node.name,

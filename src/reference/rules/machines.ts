@@ -43,11 +43,23 @@ export const MACHINE_RULES = {
     'Talos cannot upgrade a node that runs in a container.',
     'Recreate the container from the new image, with the same volumes.',
   ],
+  'boot-media-outdated': [
+    'warning or notice',
+    'The upgrade leaves a declared USB drive, ISO or boot server at an older minor. It is a warning if that Talos can no longer install the node.',
+    'Write the media again, and give the boot server the current cluster file.',
+    'in-plan',
+  ],
   'cilium-kernel': [
     'warning',
     'The Cilium that runs, or would be installed, crashes on the kernel of this Talos version.',
     'Update Cilium first, to the release that the finding names.',
     { breaks: ['install', 'upgrade', 'addon-install', 'addon-update'] },
+  ],
+  'kubernetes-held-back': [
+    'warning',
+    'The upgrade takes Kubernetes beyond what an add-on supports, so `ichor outdated` holds that version back.',
+    'Upgrade in the order that the finding gives.',
+    'in-plan',
   ],
   'disk-over-committed': [
     'error or warning',

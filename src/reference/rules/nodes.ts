@@ -10,7 +10,7 @@ export const NODE_RULES = {
   ],
   'boot-media-older': [
     'notice',
-    "The boot media has an older Talos minor, which can reject the node's config.",
+    'The boot media has an older minor up to Talos 1.12, which installs the node only if it supports its Kubernetes and its settings.',
     "Write the media again with the node's version.",
     { mattersTo: ['install'] },
   ],

@@ -43,7 +43,7 @@ export const RUN_RULES = {
   ],
   'boot-media-too-old': [
     'error or warning',
-    "The node's config would be rejected by the Talos version that the machine runs in maintenance mode, either now or after a reset.",
+    "The Talos that the machine runs in maintenance mode, now or after a wipe, can neither take the node's config nor install a version that does.",
     'Upgrade the node first, or have newer boot media ready.',
     'in-plan',
   ],
@@ -217,12 +217,6 @@ export const RUN_RULES = {
     'in-plan',
   ],
   'kubernetes-upgrade': ['error', 'Something blocks the Kubernetes upgrade.', "Follow the finding's hint."],
-  'kubernetes-held-back': [
-    'warning',
-    'The upgrade takes Kubernetes beyond what an add-on supports, so `ichor outdated` holds that version back.',
-    'Upgrade in the order that the finding gives.',
-    'in-plan',
-  ],
   'kubernetes-upgrade-follows': [
     'notice',
     'The planned changes unblock the Kubernetes upgrade, which then follows in the same run.',

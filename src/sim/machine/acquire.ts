@@ -15,7 +15,11 @@ export function acquireConfig(turn: Turn): void {
   const stored = installation?.config;
   if (stored !== undefined && turn.read(stored).isComplete) startJob(turn, 'load-config', turn.latencies.loadConfig);
   else if (stored === undefined && commandLineOf(turn).length > 0) startJob(turn, 'command-line', turn.latencies.dhcp);
-  else waitForMaintenance(turn);
+  else {
+    // An incomplete config on the disk applies in maintenance mode.
+    if (stored !== undefined) loadConfigText(turn, stored);
+    waitForMaintenance(turn);
+  }
 }
 
 /** Looks for a config in the kernel arguments. Called if STATE is empty. */

@@ -2,6 +2,7 @@
  * From a config to running services: what happens when a complete config becomes active, the hand-over of port 50000, and the start of the
  * install or boot sequence (recording 05).
  */
+import { optional } from '../../base/record.ts';
 import { handoverGraceMs, handoverMs, hasApiDuringInstall, hasUnattendedInstall } from '../versions.ts';
 import { NO_ETCD } from '../cluster/etcd.ts';
 import { NO_KUBERNETES } from '../cluster/kubernetes.ts';
@@ -36,7 +37,11 @@ export function activateConfig(turn: Turn, text: string): void {
   const wasListening = run.api.kind !== 'down';
   updateRun(turn, {
     config: { text, facts },
-    stored: machineOf(turn).installation?.config ?? run.stored ?? text,
+    // A config in try mode is never stored.
+    ...optional(
+      'stored',
+      machineOf(turn).installation?.config ?? run.stored ?? (run.trial === undefined ? text : undefined),
+    ),
     api: { kind: 'down' },
     apiGeneration: run.apiGeneration + 1,
   });

@@ -5,7 +5,7 @@ import { seededUuid } from '../seeded.ts';
 import type { DesiredInstall } from './config.ts';
 import { allocate, BLANK, type DiskContent } from './disk-content.ts';
 import { chooseDisk, presentDisks } from './disk-selector.ts';
-import type { SequenceOptions } from './state.ts';
+import type { Run, SequenceOptions } from './state.ts';
 import { setStage } from './status.ts';
 import { systemLayout } from './system-layout.ts';
 import {
@@ -20,6 +20,7 @@ import {
   type Turn,
   type World,
 } from './turn.ts';
+import { storedConfigError } from './validate.ts';
 import { settleVolumes } from './volumes.ts';
 import { asNextEntry } from './boot-loader.ts';
 import { failsInGrubInstall, grubEntry, hasGrub, hasSystemdBoot, slotOf, type InstallerCaller } from './grub.ts';
@@ -141,8 +142,15 @@ function runInstaller(turn: Turn, desired: DesiredInstall, disk: string): void {
   });
   const { installerPull, install } = turn.latencies;
   if (missingImageError(turn, desired) !== undefined) startJob(turn, 'install-failed', MISSING_IMAGE_RETRY_MS);
-  else if (machineOf(turn).installError === undefined) startJob(turn, 'install', installerPull + install);
+  else if (machineOf(turn).installError === undefined && installerAccepts(run, image))
+    startJob(turn, 'install', installerPull + install);
   else startJob(turn, 'install-failed', installerPull);
+}
+
+/** The installer validates the active config by the rules of its own version (`runInstallCmd`). */
+function installerAccepts({ config, version }: Run, image: BootImage): boolean {
+  const installer = parseTalosVersion(image.talos);
+  return installer.minor <= version.minor || storedConfigError(config?.text ?? '', installer) === undefined;
 }
 
 /**
@@ -207,8 +215,7 @@ export function finishInstall(turn: Turn): void {
 }
 
 function writeSystemDisk(turn: Turn, { disk, image }: { readonly disk: string; readonly image: BootImage }): void {
-  const run = runOf(turn);
-  const config = run.stored ?? run.config?.text;
+  const { stored: config } = runOf(turn);
   updateMachine(turn, {
     definition: withoutContentLinks(machineOf(turn).definition, disk),
     installation: {

@@ -1,5 +1,12 @@
 /** Detects boot media that would run instead of the installed system, and boot policies that cannot work. */
-import { HALT_ARGUMENT, isHaltRemoved, mediaOf, USB_BEHIND_DISK, type BootMedium } from '../../catalog/boot.ts';
+import {
+  HALT_ARGUMENT,
+  INSTALLS_ANY_TALOS,
+  isHaltRemoved,
+  mediaOf,
+  USB_BEHIND_DISK,
+  type BootMedium,
+} from '../../catalog/boot.ts';
 import { compareVersions, isAtLeastMinor, minorOf } from '../../catalog/version.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { NodeSpec } from '../model.ts';
@@ -99,12 +106,13 @@ function checkMedia({ name, boot, talos }: NodeSpec): readonly BootProblem[] {
         hint: 'Write `primary` or `backup` as usb or iso.',
       },
     ];
-  if (media.talos === undefined || isAtLeastMinor(media.talos, minorOf(talos))) return [];
+  const needed = isAtLeastMinor(talos, INSTALLS_ANY_TALOS) ? INSTALLS_ANY_TALOS : minorOf(talos);
+  if (media.talos === undefined || isAtLeastMinor(media.talos, needed)) return [];
   return [
     {
       key: 'media',
       ...byRule('boot-media-older'),
-      message: `\`${name}\` boots Talos ${media.talos} and is sent a config for ${talos}: a machine in maintenance validates the config with the version it booted, and rejects newer documents`,
+      message: `\`${name}\` boots Talos ${media.talos}, which can install ${talos} only if it supports the node’s Kubernetes and settings`,
       hint: `Recreate the boot media with Talos ${minorOf(talos)}; patch releases do not matter.`,
     },
   ];

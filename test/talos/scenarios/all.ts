@@ -39,6 +39,7 @@ import { vmInstall, vmDestroy, vmNetboot, vmRebuild } from './vm-installs.ts';
 import { vmExtensionConfig } from './vm-extension-config.ts';
 import { kubernetesArguments } from './kubernetes-arguments.ts';
 import { vmClaims } from './vm-claims.ts';
+import { singleOldMedium, vmOldMedium } from './vm-old-medium.ts';
 import { vmNetbootApart } from './vm-netboot-apart.ts';
 import { vmConfigReboot, vmExtension, vmFailingInstaller, vmRollback, vmUpgrade } from './vm-upgrades.ts';
 import { vmLockedVolume, vmStateEncryption, vmVolumeEdits, vmVolumes } from './vm-volumes.ts';
@@ -167,6 +168,7 @@ export const SCENARIOS: readonly Scenario[] = [
   vmDestroy,
   vmNetboot,
   vmNetbootApart,
+  vmOldMedium,
   nextTalos,
   onboarding,
 
@@ -183,6 +185,7 @@ export const SCENARIOS: readonly Scenario[] = [
   singleMinorRollback,
   singleBond,
   singleLaws,
+  singleOldMedium,
   memberMinor,
   memberMinorRollback,
 

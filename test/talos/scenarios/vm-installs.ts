@@ -70,7 +70,7 @@ export const vmDestroy: Scenario = {
     expect(await partitionsOn(lab, VM.dataDisk, 'maintenance')).toEqual(data);
     expect(await nodeObject(lab, VM.name)).toBeUndefined();
 
-    // The boot medium has the cluster's version, and would refuse the config of a newer minor.
+    // The boot medium has the cluster's version.
     editVm(lab, { talos: undefined });
     await lab.ichor('apply --yes');
 

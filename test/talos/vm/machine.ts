@@ -243,7 +243,7 @@ function fillDataDisk(): void {
 
 /** The network has no DHCP server, so the medium has the address that Ichor puts into META for `image.staticAddress`. */
 async function writeMedium(talos: TalosVersion, firmware: Firmware): Promise<void> {
-  const file = clusterFile({ controlPlanes: 1, workers: 0, hasVm: true, talos, kubernetes: KUBERNETES_VERSIONS.newer });
+  const file = clusterFile({ controlPlanes: 1, workers: 0, hasVm: true, talos, kubernetes: KUBERNETES_VERSIONS.older });
   const cluster = await loadSound(stringify(file));
   const node = cluster.nodes.find(({ name }) => name === VM.name);
   if (node === undefined) throw new Error(`the cluster file lacks ${VM.name}`);

@@ -1,8 +1,10 @@
 /**
  * Sends a machine in maintenance mode its config. An accepted call proves nothing, so the step is done when the machine presents a certificate
- * from the config's CA. Up to Talos 1.12, that happens after the install and the first boot from disk.
+ * from the config's CA. Up to Talos 1.12, that happens after the install and the first boot from disk. An old boot medium first installs the
+ * file's Talos, which then gets the config (docs/design/38).
  */
 import { IchorError } from '../../../base/errors.ts';
+import { isAtLeastMinor, minorOf } from '../../../catalog/version.ts';
 import { readDisks, readSystemDisk } from '../../../observe/facts/disks.ts';
 import { compareIdentity, readIdentity, readLinks } from '../../../observe/facts/identity.ts';
 import { readTalosVersion } from '../../../observe/facts/machine.ts';
@@ -10,6 +12,7 @@ import {
   monotonicTime,
   nodeIn,
   read,
+  valueOf,
   type MachineIdentity,
   type NodeObservation,
   type Observation,
@@ -19,6 +22,7 @@ import { withKubernetesAtMost } from '../../../observe/machine-config/kubernetes
 import { withoutDefaults } from '../../../observe/machine-config/new-defaults.ts';
 import { withRebuildMark, type RebuildScope } from '../../../observe/machine-config/rebuild-mark.ts';
 import { isTalosError } from '../../../talos-api/errors.ts';
+import type { ApplyRequest } from '../../../talos-api/port-node.ts';
 import { confirmText, type ConsentToken } from '../../core/consent/consent.ts';
 import { changeNode, openNode, renderedConfig, specOf, type OpenNode } from '../../core/step/change-node.ts';
 import type { Outcome } from '../../core/step/outcome.ts';
@@ -27,7 +31,9 @@ import { defineStep, done, due, GO, pending, type Admission, type Judgement } fr
 import type { Erasure, NodeStep, Texts } from '../../core/step/step.ts';
 import { failOnWrongMachine } from '../../core/step/wrong-machine.ts';
 import { checkLinks } from '../../network/index.ts';
-import { installLosses, installsToDisk, willInstall } from '../../volumes/index.ts';
+import { installLosses, installsToDisk, resolveInstallDisk, willInstall } from '../../volumes/index.ts';
+import { routeFrom } from '../install-route.ts';
+import { installerConfigs } from '../installer-configs.ts';
 import { diskFindings } from '../machine-checks.ts';
 import { configFor } from '../older-install.ts';
 import { pendingReturn, INSTALL_DEADLINE_MS } from '../whereabouts.ts';
@@ -50,6 +56,8 @@ type ApplyStep = NodeStep<
     rebuilds?: RebuildScope;
     mayRun?: true;
     form?: string;
+    /** The Talos of an old boot medium, for the plan's readers. The step asks the machine itself. */
+    medium?: string;
     /** The endpoint to use until that of the file exists. */
     endpoint?: string;
   } & Partial<Erasure>
@@ -58,7 +66,7 @@ type ApplyStep = NodeStep<
 export const applyConfig = defineStep<ApplyStep>({
   kind: 'apply-config',
   scope: 'node',
-  reads: ['stage'],
+  reads: ['stage', 'systemDisk'],
   deadlineMs: INSTALL_DEADLINE_MS,
   obstacles: reservationObstacles,
   traits: ({ args: { destroys, confirm, rebuilds, endpoint } }) => ({
@@ -97,7 +105,8 @@ function judge(step: ApplyStep, observation: Observation, before?: Observation, 
       return done(`left maintenance: answers at ${node.reached.address} with this cluster's certificates`);
     case 'maintenance': {
       const hasRebooted = before !== undefined && isAnotherBoot(nodeIn(before, name), node);
-      if (!hasRebooted || accepted === 0) return due(`${name} to leave maintenance`);
+      const isNewlyInstalled = before !== undefined && !isInstalled(nodeIn(before, name)) && isInstalled(node);
+      if (!hasRebooted || accepted === 0 || isNewlyInstalled) return due(`${name} to leave maintenance`);
       if (accepted < MAX_SEND_ATTEMPTS) return due(`${name} to accept its config again: it fell back into maintenance`);
       return {
         kind: 'failed',
@@ -118,6 +127,10 @@ function judge(step: ApplyStep, observation: Observation, before?: Observation, 
           )
         : pendingReturn(name, node, monotonicTime(observation), step.impact !== 'live');
   }
+}
+
+function isInstalled(node: NodeObservation | undefined): boolean {
+  return node !== undefined && valueOf(node.facts.systemDisk) != null;
 }
 
 /** Maintenance mode generates a new certificate on each boot. */
@@ -155,16 +168,72 @@ async function run(step: ApplyStep, context: StepContext): Promise<ActionOutcome
       const config = configToInstall(step, context);
       const identity = await assertIdentity(context, node);
       await assertLinks(context, node);
-      const why = (await assertDisks(context, node, { config, identity })) ?? (await assertTime(context, node, config));
+      const machine = await readMachine(context, node);
+      const why =
+        (machine && (await assertDisks(context, node, { config, identity, machine }))) ??
+        (await assertTime(context, node, config));
       if (why !== undefined) return { kind: 'retry', why };
-      await dryRunConfig(node, config);
-      // `auto` is the only apply mode that every Talos version accepts in maintenance mode.
-      await node.session.applyConfiguration({ config, mode: 'auto' }, node.options);
+      const requests = requestsFor(step, context, machine);
+      for (const request of requests) await dryRunConfig(node, request.config);
+      for (const request of requests) await node.session.applyConfiguration(request, node.options);
+      if (requests.length > 1)
+        context.report(
+          `the boot medium has Talos ${machine?.talos}: the config follows once ${specOf(context, node.name).talos} is installed`,
+        );
       return { kind: 'accepted' };
     },
     options,
   );
 }
+
+interface Machine {
+  readonly disks: Awaited<ReturnType<typeof readDisks>>;
+  readonly systemDisk: Awaited<ReturnType<typeof readSystemDisk>>;
+  readonly talos: string;
+}
+
+/** Undefined for a container. */
+async function readMachine(tools: StepTools, { name, session, options }: OpenNode): Promise<Machine | undefined> {
+  if (!installsToDisk(specOf(tools, name))) return undefined;
+  const [disks, systemDisk, talos] = await Promise.all([
+    readDisks(session, options),
+    readSystemDisk(session, options),
+    readTalosVersion(session, options),
+  ]);
+  return { disks, systemDisk, talos };
+}
+
+/** What the machine gets now, in order. `auto` is the only apply mode that every Talos version accepts in maintenance mode. */
+function requestsFor(step: ApplyStep, tools: StepTools, machine: Machine | undefined): readonly ApplyRequest[] {
+  const config = configToInstall(step, tools);
+  const { form, kubernetes } = step.args;
+  if (machine?.systemDisk !== null || (form !== undefined && isAtLeastMinor(machine.talos, minorOf(form))))
+    return [{ config, mode: 'auto' }];
+  const { talos, disks } = machine;
+  const node = specOf(tools, step.node);
+  const route = routeFrom(talos, { node, wanted: renderedConfig(tools, node.name), kubernetes });
+  if (route.kind === 'old-form')
+    return [{ config: configToInstall({ ...step, args: { ...step.args, form: talos } }, tools), mode: 'auto' }];
+  // Without a route, the machine's own refusal says what is wrong.
+  if (route.kind !== 'install-first') return [{ config, mode: 'auto' }];
+  const target = resolveInstallDisk(config, disks);
+  if (target.kind !== 'found')
+    throw new IchorError(
+      'refused',
+      `${node.name} has booted Talos ${talos}, and Ichor cannot tell which disk its config selects`,
+      {
+        hint: `Nothing was changed. Select the install disk by its serial number, or boot an image of ${node.talos}.`,
+      },
+    );
+  const { stored, active } = installerConfigs(config, talos, target.disk.devPath);
+  return [
+    { config: stored, mode: 'staged' },
+    { config: active, mode: 'try', tryTimeoutMs: UNTIL_REBOOT_MS },
+  ];
+}
+
+/** A config in try mode must outlast the slowest install. */
+const UNTIL_REBOOT_MS = 24 * 60 * 60_000;
 
 export function configToInstall({ node, args }: ApplyStep, tools: StepTools): string {
   const { kubernetes = '', without = [], form, endpoint, rebuilds } = args;
@@ -182,8 +251,8 @@ export async function validateInstall(step: ApplyStep, tools: StepTools, signal:
   if (node === undefined) return false;
   await tools.secretsMade;
   await assertIdentity(tools, node);
-  const config = configToInstall(step, tools);
-  await node.session.applyConfiguration({ config, mode: 'auto', dryRun: true }, node.options);
+  for (const { config } of requestsFor(step, tools, await readMachine(tools, node)))
+    await node.session.applyConfiguration({ config, mode: 'auto', dryRun: true }, node.options);
   return true;
 }
 
@@ -215,18 +284,17 @@ async function assertIdentity(
 async function assertDisks(
   context: StepContext,
   open: OpenNode,
-  { config, identity }: { readonly config: string; readonly identity: MachineIdentity },
+  {
+    config,
+    identity,
+    machine,
+  }: { readonly config: string; readonly identity: MachineIdentity; readonly machine: Machine },
 ): Promise<string | undefined> {
-  const { name, session, reached, options } = open;
+  const { name, reached } = open;
+  const { disks, systemDisk, talos } = machine;
   const node = specOf(context, name);
   const seen = nodeIn(context.observation, name);
-  if (!installsToDisk(node)) return undefined;
   if (seen === undefined) throw new IchorError('internal', `${name} was not observed`);
-  const [disks, systemDisk, talos] = await Promise.all([
-    readDisks(session, options),
-    readSystemDisk(session, options),
-    readTalosVersion(session, options),
-  ]);
   const facts = {
     ...seen.facts,
     identity: read(identity, 'SystemInformations'),
@@ -282,6 +350,7 @@ function outcome({ impact, args }: ApplyStep): Outcome {
     goal: 'add NODES',
     does: [
       impact === 'live' ? 'apply the machine config' : install,
+      ...(args.medium === undefined ? [] : [`use the boot medium’s Talos ${args.medium} only to install`]),
       ...(args.endpoint === undefined ? [] : ['join through the old endpoint']),
       ...(kubernetes === undefined ? [] : [`join with Kubernetes ${kubernetes}`]),
       ...(without.length === 0

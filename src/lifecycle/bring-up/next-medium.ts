@@ -1,0 +1,94 @@
+/** Predicts the Talos that a running node boots once its disk is blank, and says so before a wipe or an upgrade. */
+import { groupBy } from '../../base/node-names.ts';
+import { isNetwork, mediaOf } from '../../catalog/boot.ts';
+import { isAtLeastMinor, minorOf } from '../../catalog/version.ts';
+import { earlierReleases } from '../../catalog/versions.ts';
+import { nodeIn, valueOf } from '../../observe/facts/observation.ts';
+import type { Finding } from '../../spec/finding.ts';
+import type { NodeSpec } from '../../spec/model.ts';
+import { nodesText } from '../core/plan/pending-text.ts';
+import type { PlanInput } from '../core/step/draft.ts';
+import { findingAboutNode } from '../core/step/node-finding.ts';
+import { routeFrom } from './install-route.ts';
+
+type Input = Pick<PlanInput, 'observation' | 'rendered'>;
+
+/** The version on the node's drive, if that is what it will boot. A label outweighs the file. */
+export function nextMedium({ observation }: Pick<Input, 'observation'>, node: NodeSpec): string | undefined {
+  const [first] = mediaOf(node.boot).filter((medium) => medium !== 'disk');
+  const isDriveFirst = (first === 'usb' || first === 'iso') && node.power?.netboot !== true;
+  return (isDriveFirst ? attachedVersion({ observation }, node) : undefined) ?? node.boot.media?.talos;
+}
+
+/** Reads a label such as `TALOS_V1_13_9`. Ichor itself changes the ISO of a VM that it makes. */
+function attachedVersion({ observation }: Pick<Input, 'observation'>, node: NodeSpec): string | undefined {
+  const seen = node.proxmox?.api === undefined ? nodeIn(observation, node.name) : undefined;
+  const labels = ((seen && valueOf(seen.facts.disks)) ?? []).map(({ isoLabel = '' }) => isoLabel);
+  const [numbers] = labels.flatMap((label) => /^TALOS_V(\d+_\d+_\d+)/.exec(label)?.[1] ?? []);
+  return numbers && `v${numbers.replaceAll('_', '.')}`;
+}
+
+function whyUseless(medium: string, { rendered }: Input, node: NodeSpec): string | undefined {
+  const route = routeFrom(medium, { node, wanted: rendered.get(node.name) });
+  return route.kind === 'none' ? route.why : undefined;
+}
+
+/** Warns before the wipe of a system disk of a medium that the node may boot, and that could not install it. */
+export function guessedMediumFindings(input: Input, node: NodeSpec): readonly Finding[] {
+  if (nextMedium(input, node) !== undefined) return [];
+  const attached = attachedVersion(input, node);
+  const medium = attached ?? (node.boot.server === undefined ? undefined : earlierReleases(node.talos)[0]);
+  const why = medium && whyUseless(medium, input, node);
+  if (medium === undefined || why === undefined) return [];
+  const subject =
+    attached === undefined ? `a boot medium that still has Talos ${minorOf(medium)}` : `its drive with Talos ${medium}`;
+  return [
+    findingAboutNode(node, {
+      severity: 'warning',
+      rule: 'boot-media-too-old',
+      message: `${node.name} cannot be installed from ${subject}: ${why}`,
+      hint: `Before the wipe, make sure that it will boot ${node.talos}: \`ichor image usb\` writes a drive, and a boot server needs the current cluster file.`,
+    }),
+  ];
+}
+
+/** Names the declared media that fall behind. `lastTalos` has the final version of each node that is upgraded. */
+export function outdatedMediaFindings(input: PlanInput, lastTalos: ReadonlyMap<string, string>): readonly Finding[] {
+  const outdated = input.cluster.nodes.flatMap((node) => {
+    const [seen, end] = [nodeIn(input.observation, node.name), lastTalos.get(node.name)];
+    const runs = seen && valueOf(seen.facts.talos);
+    if (runs === undefined || end === undefined || isAtLeastMinor(runs, minorOf(end))) return [];
+    const drive = attachedVersion(input, node) ?? node.boot.media?.talos;
+    return declaredMedia(node).flatMap((name) => {
+      const medium = (name === BOOT_SERVER ? undefined : drive) ?? runs;
+      return isAtLeastMinor(medium, minorOf(end))
+        ? []
+        : { node: node.name, name, why: whyUseless(medium, input, node) };
+    });
+  });
+  return [...groupBy(outdated, ({ why = '' }) => why)].map(([why, media]): Finding => {
+    const names = [...groupBy(media, ({ name }) => name)].map(
+      ([name, own]) => `the ${name} of ${nodesText(own.map(({ node }) => node))}`,
+    );
+    return {
+      rule: 'boot-media-outdated',
+      severity: why === '' ? 'notice' : 'warning',
+      message: `the upgrade outdates ${names.join(', and ')}`,
+      hint:
+        why === ''
+          ? 'Ichor can still install a node from the old Talos.'
+          : `The old Talos cannot install a node: ${why}. \`ichor image usb\` writes a new drive, and a boot server needs the current cluster file.`,
+    };
+  });
+}
+
+const BOOT_SERVER = 'boot server';
+
+function declaredMedia({ boot, proxmox }: NodeSpec): readonly string[] {
+  const media = mediaOf(boot);
+  return [
+    ...(media.includes('usb') ? ['USB drive'] : []),
+    ...(media.includes('iso') && proxmox?.api === undefined ? ['ISO'] : []),
+    ...(boot.server !== undefined && media.some(isNetwork) ? [BOOT_SERVER] : []),
+  ];
+}
