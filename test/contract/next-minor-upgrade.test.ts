@@ -1,7 +1,10 @@
 /** What a running cluster keeps on its way to the next minors, and what the plan says before. */
 import { expect, test } from 'vitest';
 import { once } from '../../src/base/once.ts';
+import { heldBackFindings } from '../../src/lifecycle/add-ons/index.ts';
+import type { PlanInput } from '../../src/lifecycle/core/step/draft.ts';
 import { operations } from '../../src/lifecycle/subjects.ts';
+import { read } from '../../src/observe/facts/observation.ts';
 import type { Plan } from '../../src/lifecycle/core/plan/plan.ts';
 import { document, variedFile } from '../support/checked.ts';
 import { broughtUp, edited } from '../support/edited-cluster.ts';
@@ -89,10 +92,19 @@ test('the plan gives the order for a Kubernetes that Cilium holds back, and no p
 });
 
 test.each([', ', ' } }, { cluster: { '])('manifests stay beside their headers, divided by %j', async (between) => {
-  const manifests = 'proxy: { disabled: true }, extraManifests: ["https://a.test/m.yaml"]';
+  const manifests = 'proxy: { mode: nftables }, extraManifests: ["https://a.test/m.yaml"]';
   const patches = `cp: { patches: [{ cluster: { ${manifests}${between}extraManifestHeaders: { Accept: yaml } } }] }`;
 
   const { rendered } = await operatorWorld(file(NEXT, patches));
 
   expect(rendered.get('cp')?.config).toMatch(/ extraManifests:\n[^]* extraManifestHeaders:\n/);
+});
+
+test('the plan warns of a Kubernetes beyond the range of a running chart', () => {
+  const addons = [{ name: 'longhorn', version: '1.9.0', kubeVersion: '>=1.25.0-0, <1.37.0-0' }];
+  const input = { observation: { platform: read({ addons, networkAgents: [] }, 'test') } } as unknown as PlanInput;
+  const to = (version: string) => heldBackFindings(input, [{ part: 'kubernetes', version }], 'v1.35.4');
+
+  expect(to('v1.36.8')).toEqual([]);
+  expect(to('v1.37.3')).toMatchObject([{ message: expect.stringContaining('longhorn 1.9.0 needs Kubernetes >=1.25') }]);
 });
