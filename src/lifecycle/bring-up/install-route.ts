@@ -24,7 +24,7 @@ export type InstallRoute =
   /** `install-first` sends the config to the installed Talos, and `old-form` sends it in the form of the medium. */
   { readonly kind: 'direct' | 'install-first' | 'old-form' } | { readonly kind: 'none'; readonly why: string };
 
-export interface Arrival {
+interface Arrival {
   readonly node: NodeSpec;
   readonly wanted: WantedConfig | undefined;
   /** The version with which the node joins, if that is older than the file's. */

@@ -8,7 +8,7 @@ import { documentTable } from '../../talos/documents/tables.ts';
 import { mapAt } from '../../talos/effective/accessors.ts';
 import { installerIn } from './secure-boot.ts';
 
-export interface InstallerConfigs {
+interface InstallerConfigs {
   /** Brings the installed Talos into maintenance mode, whose API is open to all. It has no secrets. */
   readonly stored: string;
   /** Runs the installer. It has no credentials of the cluster. */
