@@ -43,7 +43,7 @@ export const RUN_RULES = {
   ],
   'boot-media-too-old': [
     'error or warning',
-    "The node's config would be rejected by the Talos version that the machine runs in maintenance mode, either now or after a reset.",
+    "The Talos that the machine runs in maintenance mode, now or after a wipe, can neither take the node's config nor install a version that does.",
     'Upgrade the node first, or have newer boot media ready.',
     'in-plan',
   ],

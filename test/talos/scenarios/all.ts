@@ -40,6 +40,7 @@ import { vmExtensionConfig } from './vm-extension-config.ts';
 import { kubernetesArguments } from './kubernetes-arguments.ts';
 import { vmClaims } from './vm-claims.ts';
 import { vmHardware } from './vm-hardware.ts';
+import { singleOldMedium, vmOldMedium } from './vm-old-medium.ts';
 import { vmNetbootApart } from './vm-netboot-apart.ts';
 import { vmConfigReboot, vmExtension, vmFailingInstaller, vmRollback, vmUpgrade } from './vm-upgrades.ts';
 import { vmLockedVolume, vmStateEncryption, vmVolumeEdits, vmVolumeGrows, vmVolumes } from './vm-volumes.ts';
@@ -170,6 +171,7 @@ export const SCENARIOS: readonly Scenario[] = [
   vmDestroy,
   vmNetboot,
   vmNetbootApart,
+  vmOldMedium,
   nextTalos,
   onboarding,
 
@@ -186,6 +188,7 @@ export const SCENARIOS: readonly Scenario[] = [
   singleMinorRollback,
   singleBond,
   singleLaws,
+  singleOldMedium,
   memberMinor,
   memberMinorRollback,
 
