@@ -229,3 +229,20 @@ test.each(VERSIONS.flatMap((talos) => TAINT_FORMS.map((kubelet) => ({ talos, kub
     expect((await planOf(world)).steps).toEqual([]);
   },
 );
+
+test('the plan names what an edit leaves after the reboot of an upgrade', async () => {
+  const { edit } = await cluster('v1.14.1', [hugeMode('never')]);
+  const world = await edit([], { image: { extensions: ['nvme-cli'] } }, { confirmed: ['reboot:cp-1'] });
+
+  expect((await planOf(world)).notices).toMatchObject([
+    { node: 'w-1', message: expect.stringContaining('stays never') },
+  ]);
+});
+
+test('the removal of an advised value does not advise it again', async () => {
+  const { edit } = await cluster('v1.14.1', [hugeMode('always')]);
+
+  const [notice] = (await planOf(await edit([]))).notices;
+
+  expect([notice?.message, notice?.hint]).toEqual([expect.stringContaining('has its old value already'), undefined]);
+});

@@ -8,7 +8,7 @@ import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { NodeSpec } from '../../spec/model.ts';
 import type { Aftereffect } from '../../talos/aftereffects/aftereffect.ts';
-import { rebootsNode } from '../core/plan/disruption-order.ts';
+import { followsReboot, rebootsNode } from '../core/plan/disruption-order.ts';
 import type { Draft } from '../core/step/draft.ts';
 import { ESTIMATES_MS } from '../core/step/estimates.ts';
 import { findingAboutNode } from '../core/step/node-finding.ts';
@@ -29,7 +29,10 @@ export function planAftereffects(draft: Draft): readonly Finding[] {
       .filter((step) => step.node === node.name && !rebootsNode(step))
       .map((step) => ({ step, effects: aftereffectsAt(seen, traitsOf(step).sends ?? []) }));
     const isRebooted = draft.steps.some((step) => step.node === node.name && rebootsNode(step));
-    const effects = edits.flatMap((edit) => edit.effects).filter(({ kind }) => kind !== 'stays' || !isRebooted);
+    // A reboot ends only what the edits before it have left.
+    const effects = edits.flatMap((edit) =>
+      edit.effects.filter(({ kind }) => kind !== 'stays' || !isRebooted || followsReboot(edit.step, draft.steps)),
+    );
     return [
       ...(['restart-dns', 'restart-kubelet'] as const).flatMap((kind) =>
         planRestart(draft, kind, { node, seen, edits }),

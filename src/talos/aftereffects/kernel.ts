@@ -28,7 +28,16 @@ export function kernelConsequences({ key, from, to, original }: Transition): rea
   const text = `Talos keeps failing to restore ${name}, which stays ${from}`;
   // A file with choices reads as `always [madvise] never`.
   const choice = /\[([^\]\s]+)]/.exec(original)?.[1];
-  if (choice !== undefined) return [{ kind: 'stays', text, instead: `To end that now, write \`${name}: ${choice}\`.` }];
+  if (choice !== undefined && choice === from)
+    return [{ kind: 'stays', text: `Talos keeps failing to restore ${name}, which has its old value already` }];
+  if (choice !== undefined)
+    return [
+      {
+        kind: 'stays',
+        text,
+        instead: `To end that now, write \`${name}: ${choice}\`, and keep that until the next reboot.`,
+      },
+    ];
   const ratio = original === '0' ? RATIOS[name] : undefined;
   if (ratio !== undefined) return [{ kind: 'stays', text, instead: `To change the limit now, write \`${ratio}\`.` }];
   return FINAL_VALUES[name] === from ? [{ kind: 'stays', text }] : [];
