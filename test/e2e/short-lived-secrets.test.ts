@@ -74,6 +74,6 @@ describe.skipIf(!canRun)('a key that is minted for one use', () => {
     const { code, stdout, keys } = await plan();
 
     expect([code, keys]).toEqual([2, 0]);
-    expect(stdout).toContain('environment[');
+    expect(stdout).toContain('environment TS_EXTRA_ARGS');
   });
 });

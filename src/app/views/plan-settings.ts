@@ -5,7 +5,7 @@ import { counted } from '../../base/plural.ts';
 import { changeText, needText, neededName, notInEffectText } from '../../lifecycle/config/index.ts';
 import { outcomeOf, sends, type Step } from '../../lifecycle/core/index.ts';
 import { nodeIn, valueOf } from '../../observe/facts/observation.ts';
-import { isWithinPath, withContentShown, type ConfigDifference } from '../../observe/machine-config/diff.ts';
+import { isWithinPath, shownName, withContentShown, type ConfigDifference } from '../../observe/machine-config/diff.ts';
 import { SECRET } from '../../observe/machine-config/redact.ts';
 import { tracedValues } from '../../render/configured.ts';
 import type { TracedValue } from '../../render/feature-values.ts';
@@ -146,9 +146,9 @@ const tracesOf = memoizeByObject((cluster: PlanViewInput['cluster']) => {
 });
 
 export function settingText(difference: ConfigDifference): string {
-  const { document, path, change, from, to } = withContentShown(difference);
+  const { document, change, from, to } = withContentShown(difference);
   if (document === 'running') return notInEffectText(difference);
-  const name = [document === 'v1alpha1' ? '' : document, path].filter((part) => part !== '').join(' ');
+  const name = shownName(difference);
   const shown = (value: string | undefined): string => (value === undefined || value === SECRET ? '' : `: ${value}`);
   if (change === 'removed') return `remove ${name}${shown(from)}`;
   if (change === 'added') return `add ${name}${to === SECRET ? ' (value not shown)' : shown(to)}`;

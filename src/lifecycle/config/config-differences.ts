@@ -1,17 +1,17 @@
 /** Describes and classifies single differences between a running and a wanted config. */
 import { valueOf, type ConfigObservation, type NodeObservation } from '../../observe/facts/observation.ts';
-import { withContentShown, type ConfigDifference } from '../../observe/machine-config/diff.ts';
+import { shownName, withContentShown, type ConfigDifference } from '../../observe/machine-config/diff.ts';
 import type { NodeSpec } from '../../spec/model.ts';
 import { isImageRelated } from './steps/match-image.ts';
 import { acceptsConfigChanges } from '../core/step/repairs.ts';
 
 /** Describes one config change, such as `machine.sysctls.vm.max_map_count = 262144` */
 export function changeText(difference: ConfigDifference): string {
-  const { document, path, change, from, to } = withContentShown(difference);
-  const name = [document === 'v1alpha1' ? '' : document, path].filter((part) => part !== '').join(' ');
+  const { path, change, from, to } = withContentShown(difference);
+  const name = shownName(difference);
   // Show the value of a removed list entry, since its index alone is meaningless.
   if (change === 'removed')
-    return path.endsWith(']') && from !== undefined ? `without ${name} (${from})` : `without ${name}`;
+    return name.endsWith(']') && from !== undefined ? `without ${name} (${from})` : `without ${name}`;
   // Add "new", or the document's name would seem to continue a preceding "without".
   return `${path === '' ? 'new ' : ''}${name}${to === undefined ? '' : ` = ${to}`}`;
 }

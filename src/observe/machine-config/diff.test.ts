@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { stringify } from 'yaml';
 import { canonicalConfig } from './canonical.ts';
-import { diffConfigs, settingDifferences, withContentShown } from './diff.ts';
+import { diffConfigs, settingDifferences, shownName, withContentShown } from './diff.ts';
 import { mayShow } from './redact.ts';
 import { markUnknown } from './unknown-settings.ts';
 
@@ -184,4 +184,15 @@ describe('mayShow', () => {
   ])('%s', (path, value, isShown) => {
     expect(mayShow(path.split('.'), value)).toBe(isShown);
   });
+});
+
+test.each([
+  ['TS_ROUTES=10.0.4.0/24', 'environment TS_ROUTES'],
+  ['c2VjcmV0IHRva2Vu==', 'environment[1]'],
+  ['JBSWYDPEHPKPXP==', 'environment[1]'],
+])('the variable %s is named %s', (entry, name) => {
+  const config = (...more: string[]): string =>
+    stringify({ apiVersion: 'v1alpha1', kind: 'ExtensionServiceConfig', name: 'a', environment: ['A_B=c', ...more] });
+
+  expect(settingDifferences(config(entry), config()).map(shownName)).toEqual([`ExtensionServiceConfig/a ${name}`]);
 });

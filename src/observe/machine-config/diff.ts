@@ -27,6 +27,8 @@ export interface ConfigDifference {
     readonly to?: string;
     /** How the hidden text of a file changes: `2 lines added, 1 removed`. */
     readonly lines?: string;
+    /** The name of the variable, for an entry of an `environment`. */
+    readonly variable?: string;
     /** The single settings of a document that comes or goes, if it stands for v1alpha1 fields. Removed ones have no value. */
     readonly settings?: readonly { readonly path: string; readonly to?: string }[];
   };
@@ -334,6 +336,7 @@ function difference(place: SettingPath, change: ConfigDifference['change'], [fro
     ...optional('from', contentOf(keys, from)),
     ...optional('to', contentOf(keys, to)),
     ...optional('lines', changedLinesText(keys, from, to)),
+    ...optional('variable', keys.at(-1) === 'environment' ? variableOf(to ?? from) : undefined),
   };
   return {
     document,
@@ -344,6 +347,17 @@ function difference(place: SettingPath, change: ConfigDifference['change'], [fro
     ...(Object.keys(content).length > 0 && { content }),
     place: settingId(document, steps),
   };
+}
+
+/** Only a name such as `TS_ROUTES` is shown. Any other text before an equals sign may be the start of an encoded secret. */
+function variableOf(entry: unknown): string | undefined {
+  return typeof entry === 'string' ? /^[A-Z]+(?:_[A-Z]+)+(?==)/.exec(entry)?.[0] : undefined;
+}
+
+/** The setting's name for people: `ExtensionServiceConfig/tailscale environment TS_ROUTES`. */
+export function shownName({ document, path, content }: ConfigDifference): string {
+  const own = content?.variable === undefined ? path : `${path.replace(/\[\d+]$/, '')} ${content.variable}`;
+  return [document === 'v1alpha1' ? '' : document, own].filter((part) => part !== '').join(' ');
 }
 
 /** Undefined if `displayValue` says as much. */
