@@ -23,7 +23,7 @@ export const rebootForCni = defineStep<RebootStep>({
   readsKubernetes: true,
   readsPlatform: true,
   deadlineMs: 45 * 60_000,
-  traits: () => ({ drains: false, continuesOutage: true, needsComponents: ['etcd', 'kubelet'] }),
+  traits: () => ({ drains: false, continuesOutage: true, rebootsAlone: true, needsComponents: ['etcd', 'kubelet'] }),
   describe: ({ node, args }) => `reboot ${node} to move its pods to ${args.title}`,
   outcome: ({ args }) => ({ goal: migrationGoal(args.title), does: ['reboot without a drain'] }),
   judge,

@@ -128,13 +128,10 @@ export function mayShareReboot(
   return differences.every(({ place = '' }) => reviewedSends.get(id)?.includes(place) === true);
 }
 
-/** These steps carry no setting, since a wrong one would keep a node down that has just lost its data or its pod network. */
-const REBOOTS_ALONE = ['relayout-node', 'erase-held-disk', 'reboot-for-cni'];
-
 /** The nodes of a finished draft whose settings wait for a consent, although another step reboots them. They get their own reboot without it. */
 export function rebootedAnyway(draft: Draft): readonly string[] {
   return draft.steps.flatMap((step) => {
-    const seen = REBOOTS_ALONE.includes(step.kind) ? nodeIn(draft.input.observation, step.node ?? '') : undefined;
+    const seen = traitsOf(step).rebootsAlone === true ? nodeIn(draft.input.observation, step.node ?? '') : undefined;
     if (seen === undefined || traitsOf(step).isOnlyShown === true) return [];
     const { node } = seen;
     const left = changesWithReboot(seen).filter((difference) => !isPlannedChange(draft, node, difference));

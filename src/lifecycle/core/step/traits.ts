@@ -29,6 +29,8 @@ export interface Traits {
   readonly beginsOutageMs?: number;
   /** Such an outage ends only after this step, so no window holds it, and `--node` cannot leave it out. */
   readonly continuesOutage?: boolean;
+  /** It reboots the node, and carries no setting: a wrong one would keep a node down that has just lost its data or its pod network. */
+  readonly rebootsAlone?: boolean;
   /** The step completes an edit that is sent, or that it waits for, so no window holds it by itself. */
   readonly completesEdit?: boolean;
   /** The step ends an outage that an earlier run began. The pod probe must pass, since a baseline would excuse every fault. */

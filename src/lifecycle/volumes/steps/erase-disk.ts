@@ -50,7 +50,7 @@ export const eraseHeldDisk = defineStep<EraseStep>({
   reads: ['stage', 'bootId', 'disks', 'volumes', 'etcd', 'kubernetesNode'],
   readsKubernetes: true,
   deadlineMs: 45 * 60_000,
-  traits: ({ args }) => ({ destroys: args, wipes: { volumes: [], disks: [args.disk] } }),
+  traits: ({ args }) => ({ destroys: args, wipes: { volumes: [], disks: [args.disk] }, rebootsAlone: true }),
   outcome: ({ args }) => ({ goal: 'erase a disk of NODES', does: ['drain', `erase ${args.disk}`, 'reboot'] }),
   describe: ({ node, args }) => `erase ${args.disk} of ${node}, and reboot`,
   judge: judgeReset,

@@ -106,7 +106,7 @@ export const relayoutNode = defineStep<RemakeStep>({
   readsKubernetes: true,
   deadlineMs: 45 * 60_000,
   settles: (step, { document }) => step.args.document === document,
-  traits: (step) => ({ ...traitsOfRemake(step), makesVolumes: true }),
+  traits: (step) => ({ ...traitsOfRemake(step), makesVolumes: true, rebootsAlone: true }),
   outcome,
   describe: (step) => `erase and recreate EPHEMERAL on ${step.node}`,
   obstacles,
