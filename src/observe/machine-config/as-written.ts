@@ -19,7 +19,8 @@ export function asWritten(cluster: Cluster, node: string, difference: ConfigDiff
   if (spec === undefined) return [difference];
   const { content, ...shown } = withContentShown(difference);
   const parts = content?.settings?.map((setting) => ({ ...shown, ...setting })) ?? [];
-  const whole = content?.lines === undefined ? shown : { ...shown, content: { lines: content.lines } };
+  const kept = { ...optional('lines', content?.lines), ...optional('variable', content?.variable) };
+  const whole = Object.keys(kept).length === 0 ? shown : { ...shown, content: kept };
   return (parts.length === 0 ? [whole] : parts).map((part) => renamed(cluster, spec, part));
 }
 
