@@ -5,7 +5,7 @@ import { settingDifferences } from '../../src/observe/machine-config/diff.ts';
 import { effectOf, rowOf, rowsWithoutReboot } from '../../src/talos/change-effects.ts';
 import { operatorWorld } from '../support/example-world.ts';
 import { clusterFile, VM } from '../talos/cluster/site.ts';
-import { ALL_TALOS } from '../talos/cluster/versions.ts';
+import { ALL_TALOS, DEFAULT_TALOS } from '../talos/cluster/versions.ts';
 import { CONTAINER_SAMPLES } from '../talos/laws/container-samples.ts';
 import { ONLY_READ } from '../talos/laws/only-read.ts';
 import { sysctl } from '../talos/laws/sample.ts';
@@ -39,7 +39,8 @@ test('each row that promises no reboot has a sample, or is marked as only read',
     const differences = await differencesOn(talos);
     const kinds = differences.map((one) => [`${one.document} ${one.path}`, effectOf(one, `v${talos}`).kind]);
     expect(kinds.filter(([, kind = '']) => !['live', 'restart', 'network'].includes(kind))).toEqual([]);
-    for (const difference of differences) sampled.add(rowOf(difference));
+    // No row that promises no reboot differs by version, so the scenarios run on one. There, some old fields become documents.
+    if (talos === DEFAULT_TALOS) for (const difference of differences) sampled.add(rowOf(difference));
   }
   const rows = new Set(ALL_TALOS.flatMap((talos) => rowsWithoutReboot(`v${talos}`)));
 

@@ -8,11 +8,12 @@ export const ONLY_READ: readonly string[] = `
   KubeServiceAccountConfig.issuer.issuerURL KubeSpanConfig KubeSpanEndpointsConfig KubeStaticPodConfig KubeTalosAPIAccessConfig
   Layer2VIPConfig LinkAliasConfig NetworkDefaultActionConfig OOMConfig PCIDriverRebindConfig RoutingRuleConfig SideroLinkConfig
   TCPProbeConfig TrustedRootsConfig UdevRulesConfig VRFConfig VethConfig WatchdogTimerConfig WireguardConfig ZswapConfig
-  cluster.acceptedCAs cluster.adminKubeconfig cluster.allowSchedulingOnControlPlanes cluster.allowSchedulingOnMasters cluster.clusterName
-  cluster.controlPlane cluster.discovery cluster.externalCloudProvider debug machine.acceptedCAs machine.baseRuntimeSpecOverrides
-  machine.controlPlane machine.controlPlane.controllerManager machine.controlPlane.scheduler machine.features.imageCache
-  machine.features.kubePrism machine.features.nodeAddressSortAlgorithm machine.logging machine.network
-  machine.registries.config.*.auth machine.time
+  cluster.acceptedCAs cluster.adminKubeconfig cluster.allowSchedulingOnControlPlanes cluster.allowSchedulingOnMasters
+  cluster.apiServer cluster.clusterName cluster.controlPlane cluster.controllerManager cluster.discovery
+  cluster.externalCloudProvider cluster.scheduler debug machine.acceptedCAs machine.baseRuntimeSpecOverrides machine.controlPlane
+  machine.controlPlane.controllerManager machine.controlPlane.scheduler machine.features.hostDNS machine.features.imageCache
+  machine.features.kubePrism machine.features.nodeAddressSortAlgorithm machine.kubelet machine.logging machine.network
+  machine.nodeAnnotations machine.nodeLabels machine.nodeTaints machine.registries.config.*.auth machine.time
 `
   .trim()
   .split(/\s+/);
