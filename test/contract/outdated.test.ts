@@ -126,7 +126,7 @@ test('--write changes only the versions, in the file that has each', async () =>
 });
 
 test.each([
-  ['talos', LONGHORN, 4, 'Longhorn has nowhere to keep its data'],
+  ['talos', 'network: { pods: [10.244.0.0/16, "fd01::/56"] }', 4, 'requires the same number of each'],
   ['talos', 'image: { installer: "registry.example/pi:v1.13.9-2" }', 0, 'the installer image of cp pins the version'],
   ['cilium', 'network: { cni: cilium }', 0, 'the running version is unknown'],
   ['cillium', CILIUM, 1, 'The components are talos, kubernetes, cilium'],
@@ -143,7 +143,7 @@ test.each([
   ['kubernetes: v1.31.9', 4, 'sites/far/prod.yaml also uses base.yaml, and would have an error'],
   ['kubernetes: v1.31.9, talos: v1.13.9', 0, 'Wrote talos v1.14.7'],
   ['kubernetes: v1.34.3', 0, 'base.yaml is also used by sites/far/prod.yaml'],
-  [LONGHORN, 4, 'Longhorn has nowhere to keep its data'],
+  [LONGHORN, 0, 'Wrote talos v1.14.7'],
   ['features: { gvisor: { after: missing } }', 0, 'Wrote talos v1.14.7'],
 ])('--write checks another cluster on the same base, which has %s', async (variation, exit, said) => {
   const { folder, run, read } = project(variedFile('extends: base.yaml, talos: null'));
