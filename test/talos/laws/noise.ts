@@ -33,6 +33,7 @@ export const NOISE: readonly (readonly [keys: RegExp, reason: string])[] = [
   [OF_MEMORY, 'the kernel derives them from its free memory, which differs a little from boot to boot'],
   [/\/kernel\/bootloader_(type|version)$/, 'the boot after the install is a kexec, and the later ones are not'],
   [/^Node\.annotations\.ichor\.dev\/aftereffects$/, "it is Ichor's record of what the run announced"],
+  [/^pod test( |$)/, "it is the pod of Ichor's probe, which may still be ending"],
   [/^kubelet\.staticPodURL$/, 'Talos serves static pods on a random port'],
   [
     /^file \/etc\/kubernetes\/kubelet\.yaml$/,
