@@ -13,7 +13,8 @@ async function screenOf(world: OperatorWorld): Promise<string> {
   const { context, written } = silentContext('/', { NO_COLOR: '1' });
   Object.assign(context.process.stderr, { isTTY: true, columns: 80 });
   createPlanPrinter(context, {})({ ...(await world.plan()), cluster: world.cluster });
-  return `${written.stderr.trimEnd()}\n`;
+  // A simulated pod's name depends on the moment of its creation.
+  return `${written.stderr.trimEnd()}\n`.replaceAll(/(?<=coredns-\w+-)\w+/g, 'xxxxx');
 }
 
 async function upWith(text: string): Promise<OperatorWorld> {
