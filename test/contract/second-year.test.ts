@@ -38,8 +38,10 @@ async function expectSettled(ichor: Ichor, simulation: Simulation): Promise<void
   expect(new Set(simulation.inspect().map(({ talos }) => talos))).toEqual(new Set([NEXT_TALOS]));
 }
 
-const hasFile = (simulation: Simulation, name: string, path: string): boolean =>
-  filesOf(simulation.view(name)).has(path);
+function hasFile(simulation: Simulation, name: string, path: string): boolean {
+  const { run, ...view } = simulation.view(name);
+  return run !== undefined && filesOf({ ...view, run }).has(path);
+}
 
 test('the cluster of init', { timeout: 300_000 }, async () => {
   const disks = (number: number) => [

@@ -62,6 +62,7 @@ export const RUNNING_VOLUME_RULES = {
     'warning',
     'A volume is below its minimum size and cannot grow, so the plan offers to erase it.',
     'To keep its data, write a size that fits into the free space after it.',
+    'in-plan',
   ],
   'volume-keeps-size': [
     'notice',
