@@ -98,7 +98,7 @@ test('the cluster of init', { timeout: 300_000 }, async () => {
 async function shellOf(name: string) {
   let text = stringify({ ...parse(example(name).text), secrets: 'secrets.yaml' });
   const shell = await operatorShell(text);
-  const edit = async (change: (file: Record<string, any>) => unknown): Promise<void> => {
+  const edit = async (change: (file: ReturnType<typeof parse>) => unknown): Promise<void> => {
     const [before, file] = [text, parse(text)];
     change(file);
     text = stringify(file);

@@ -93,11 +93,7 @@ function planRunningNodeVolumes(work: VolumeWork, declared: readonly DeclaredVol
   const { observed, node } = work;
   const talos = valueOf(observed.facts.talos) ?? node.talos;
   const differences = valueOf(observed.facts.config)?.differences ?? [];
-  const later = [
-    ...differences.flatMap(({ document, awaitsUpgrade }) => (awaitsUpgrade ? document : [])),
-    // The node has this type in its config already. `volume-type-pending` leaves the choice to the user.
-    ...declared.flatMap((volume) => (pendingType(observed, volume)?.to === volume.type ? volume.document : [])),
-  ];
+  const later = laterDocuments(observed, declared);
   const due = declared.filter(({ document }) => !later.includes(document));
   const all = volumeNeeds(ownerOf(work, talos), observed, due);
   const grows = documentsOf(growingToSize(all));
@@ -123,14 +119,8 @@ function planRunningNodeVolumes(work: VolumeWork, declared: readonly DeclaredVol
   const isAdding = all.some(({ present }) => present?.phase !== 'ready');
   // An old volume goes together with its successor, or else after the node's new volumes are ready.
   const waiting = old.filter(({ successor }) => (successor === undefined ? isAdding : !sent.includes(successor)));
-  planDocuments(
-    work,
-    except(
-      safe,
-      waiting.map(({ document }) => document),
-    ),
-    { old, grows },
-  );
+  const unsent = waiting.map(({ document }) => document);
+  planDocuments(work, except(safe, unsent), { old, grows });
   for (const need of recreated) planVolumeRecreation(work, need, { talos });
   // The recreated volumes may have left room for those that did not fit before.
   const lackingSpace = placeVolumes(work, postponed);
@@ -152,6 +142,15 @@ function planRunningNodeVolumes(work: VolumeWork, declared: readonly DeclaredVol
     ...growthFindings(work, needs),
     ...[...deferred].map(([need, first]) => waitingFinding(work, need, first)),
     ...undeclaredVolumeFindings(work, declared, [...foreign, ...kept.map(({ document }) => document)]),
+  ];
+}
+
+function laterDocuments(observed: NodeObservation, declared: readonly DeclaredVolume[]): readonly string[] {
+  const differences = valueOf(observed.facts.config)?.differences ?? [];
+  return [
+    ...differences.flatMap(({ document, awaitsUpgrade }) => (awaitsUpgrade ? document : [])),
+    // The node has this type in its config already. `volume-type-pending` leaves the choice to the user.
+    ...declared.flatMap((volume) => (pendingType(observed, volume)?.to === volume.type ? volume.document : [])),
   ];
 }
 

@@ -114,15 +114,10 @@ async function compareNodeConfigs(
     gates.length > 0 && gates.every(({ part }) => active.includes(part))
       ? { hasHeldParts: true as const }
       : optional('heldBackBy', heldBackBy);
+  const storedReading = { wanted: whole, running, digest, talos, links: readLinks };
   // Fast path for the usual case: parsing dominates the cost of observing a hundred nodes.
   if (running === wanted.config) {
-    const unwanted = await compareStagedConfig(nodeConfigs, {
-      wanted: whole,
-      running,
-      digest,
-      talos,
-      links: readLinks,
-    });
+    const unwanted = await compareStagedConfig(nodeConfigs, storedReading);
     return { ...digestsOf(wanted, { running, config: running, digest }), differences: [], ...parts, ...unwanted };
   }
   const { config, differences: all, growing } = nearestComparison(running, wanted, await readLinks?.());
@@ -154,7 +149,7 @@ async function compareNodeConfigs(
     ...(found.some(({ document }) => isFirewallDocument(document)) && {
       firewall: effectiveConfig(configValues(running) ?? []).firewall,
     }),
-    ...(await compareStagedConfig(nodeConfigs, { wanted: whole, running, digest, talos, links: readLinks })),
+    ...(await compareStagedConfig(nodeConfigs, storedReading)),
     ...(wanted.imageNeeds === undefined
       ? {}
       : await compareImageNeeds({ running, stored, wanted, talos: await talos() })),
