@@ -64,7 +64,7 @@ export const vmVolumeGrows: Scenario = {
     files.push(await volumeWithFile(lab, 'sealed', vault));
     const larger = { plain: { ...plain, size: '800MB' }, sealed: { ...vault, size: '1500MB' } };
 
-    declare({ ...larger, gap: plain });
+    declare({ plain: larger.plain, gap: plain, sealed: vault });
     expect((await lab.ichor('plan', 2)).text).toMatch(/u-plain cannot grow .* free between it and u-gap/);
     declare({ plain, sealed: vault });
     await lab.ichor('apply --yes');
