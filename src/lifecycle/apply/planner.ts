@@ -180,7 +180,7 @@ export function planCluster(given: PlanInput): Plan {
   return planWith(given, []);
 }
 
-/** Only a finished draft shows which nodes are `rebooted` anyway, so it may have to be made again. */
+/** Plans a second time if the first draft reboots nodes whose settings wait for a consent. `rebooted` names those nodes. */
 function planWith(given: PlanInput, rebooted: readonly string[]): Plan {
   const input = { ...given, observation: withClusterDefaults(given.observation) };
   const { cluster, observation, rendered } = input;
