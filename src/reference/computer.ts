@@ -19,6 +19,8 @@ export const VARIABLES: Readonly<Record<string, string>> = {
     'Set by systemd. Under systemd or in a pod, `ichor watch` prints no token, since it would stay in the logs.',
   'SOPS_AGE_KEY, SOPS_AGE_KEY_FILE, SOPS_AGE_KEY_CMD':
     'The age keys that decrypt secrets, as for SOPS. Ichor also reads `sops/age/keys.txt` in your config directory.',
+  'GPG_TTY, GNUPGHOME, SOPS_…':
+    'Passed to `sops`, which Ichor starts for keys other than plain age keys. Ichor sets `GPG_TTY` if it is missing, and leaves out the variables that name recipients.',
   'GH_TOKEN, GITHUB_TOKEN, GITHUB_SERVER_URL':
     'A token for api.github.com, which raises the rate limit of `ichor outdated`. `GITHUB_TOKEN` is not used if `GITHUB_SERVER_URL` names another server.',
   PROXMOX_TOKEN: 'The API token for `ichor import cluster --proxmox`, as `USER@REALM!NAME=SECRET`.',

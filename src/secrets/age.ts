@@ -59,7 +59,7 @@ async function encrypterFor(recipients: readonly string[]): Promise<Encrypter> {
       // Quote the text only if it looks like a public key, since the user may have passed a private key by mistake.
       const shown = /^(?:age1|ssh-)/.test(recipient) ? `"${recipient}"` : 'a value that does not begin with age1';
       throw new IchorError('invalid-input', `${shown} is not a supported age recipient`, {
-        hint: 'Recipients begin with age1; SSH keys and plugins are not supported.',
+        hint: 'Recipients begin with age1. The keys of SSH and of plugins work only for SOPS files, not for backups or other files.',
         cause,
       });
     }

@@ -61,6 +61,19 @@ describe('a new bundle', () => {
     });
   });
 
+  test.each([
+    ['op://home/talos/token', {}, 'ref+op://'],
+    ['"{{ op://home/talos/token }}"', {}, 'ref+op://'],
+    ['${TOKEN}', { TOKEN: 'op://home/talos/token' }, 'op run -- ichor plan'],
+  ])('with the value %s says how 1Password can supply it', async (value, env, hint) => {
+    const path = join(folder, 'talsecret.yaml');
+    writeFileSync(path, renderBundle(bundle).replace(bundle.trustdinfo.token, value));
+
+    await expect(
+      loadBundle({ path, env, identities: () => Promise.reject(new Error('it is not encrypted')) }),
+    ).rejects.toMatchObject({ hint: expect.stringContaining(hint) });
+  });
+
   test('follows .sops.yaml', async () => {
     writeFileSync(
       join(folder, '.sops.yaml'),

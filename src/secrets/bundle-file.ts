@@ -12,6 +12,8 @@ import { beginBundle, parseBundle, renderBundle, type PendingBundle } from './bu
 import { createPrivateFile, isOpenToOthers, readOptionalFile } from './private-file.ts';
 import { findCreationRule } from './sops/creation-rules.ts';
 import { decryptSops, encryptSops, isSopsText, type SopsEncryption } from './sops/file.ts';
+import { needsSops } from './sops/data-key.ts';
+import { onlyFor } from './sops/key-rule.ts';
 import { shellWord } from '../base/shell-word.ts';
 import { hasValsReferences, withValsValues, type RunSecretCommand } from './vals.ts';
 import { falseEncryptionText, readableSecrets, requireSealed } from './readable.ts';
@@ -48,6 +50,8 @@ export interface CreateBundleOptions {
   readonly now: Date;
   readonly random: Random;
   readonly protection?: BundleProtection;
+  /** Called only for keys that need `sops`. */
+  readonly identities?: () => Promise<Identities>;
   /** The content to write: a bundle from elsewhere, or a new one for this version contract. */
   readonly content:
     | { readonly kind: 'new'; readonly talos: string }
@@ -103,6 +107,7 @@ export async function readBundle(text: string, options: LoadBundleOptions, isOnD
     };
   }
   const filled = substituteEnv(options.env ?? {}, text, path);
+  refuseOnePasswordReferences(filled, path, filled !== text);
   const bundle = parseBundle(
     hasValsReferences(filled) ? await withValsValues(filled, path, options.exec) : filled,
     path,
@@ -111,6 +116,16 @@ export async function readBundle(text: string, options: LoadBundleOptions, isOnD
   const isPlain = readableSecrets(text).length > 0;
   const warnings = isPlain && isOnDisk ? await plaintextWarnings(path) : [];
   return { bundle, path, origin: 'loaded', isEncrypted: false, warnings };
+}
+
+/** Ichor does not run `op` itself, so a bare reference would be taken for the secret. */
+function refuseOnePasswordReferences(text: string, path: string, hasVariables: boolean): void {
+  if (!/^[^#\n]*:\s+["']?(?:\{\{\s*)?op:\/\//m.test(text)) return;
+  throw new IchorError('invalid-input', `${path} has references to 1Password (op://…) in place of its secrets`, {
+    hint: hasVariables
+      ? 'Let 1Password fill in the variables: `op run -- ichor plan` (docs/guide/secrets.md).'
+      : 'Write each as `ref+op://…`, which Ichor resolves with vals. Or write `${NAME}`, move the reference into a file, and run `op run --env-file FILE -- ichor plan` (docs/guide/secrets.md).',
+  });
 }
 
 /** Replaces `${NAME}` placeholders with environment variables, as talhelper does. A password manager can then supply them for one run. */
@@ -150,7 +165,7 @@ export async function draftBundle(options: CreateBundleOptions): Promise<BundleD
     content.kind === 'given'
       ? { draft: content.bundle, whole: Promise.resolve(content.bundle) }
       : await beginBundle({ talos: content.talos, now: options.now, random: options.random });
-  const context = { file: path, now: options.now, random: options.random };
+  const context = { file: path, now: options.now, random: options.random, identities: options.identities };
   const written = bundle.whole.then(async (whole) => ({
     whole,
     text:
@@ -161,6 +176,8 @@ export async function draftBundle(options: CreateBundleOptions): Promise<BundleD
   const whole = written.then((draft) => draft.whole);
   // Avoid an unhandled rejection if the command ends without using the bundle.
   whole.catch(() => undefined);
+  // A prompt for a PIN must not meet the output of a run.
+  if (encryption !== undefined && (await needsSops(encryption))) await whole;
   return {
     bundle: { draft: bundle.draft, whole },
     async keep() {
@@ -205,7 +222,7 @@ async function encryptionFor(
   }
   const rule = await findCreationRule(path, readOptionalFile);
   // Explicit recipients replace the rule's recipients. The rule's other settings still apply.
-  if (protection?.kind === 'recipients') return { ...rule, recipients: protection.recipients };
+  if (protection?.kind === 'recipients') return onlyFor(protection.recipients, rule);
   if (rule !== undefined) return rule;
   throw new IchorError(
     'secret-unavailable',

@@ -20,7 +20,9 @@ import {
   isSopsText,
   openSops,
   plainText,
+  readBack,
   type OpenedSops,
+  type SopsContext,
   type SopsEncryption,
 } from './sops/file.ts';
 import { setSopsValue } from './sops/edit.ts';
@@ -29,7 +31,11 @@ import { isMeantReadable, readableSecrets, refuseFalselyEncrypted, requireSealed
 import { repairSops } from './repair.ts';
 import { isEncryptedText } from './sops/cipher.ts';
 import { writtenObjects } from './written-values.ts';
-import { changeRecipients, rotateSops, withNewDataKey } from './sops/rekey.ts';
+import { shellWord } from '../base/shell-word.ts';
+import { namesOf, recipientsOf } from './sops/data-key.ts';
+import { keysOfFile } from './sops/key-names.ts';
+import { alsoFor, onlyFor } from './sops/key-rule.ts';
+import { changeRecipients, refuseOtherKeys, rotateSops, withNewDataKey } from './sops/rekey.ts';
 
 export interface EncryptFileOptions {
   readonly path: string;
@@ -41,13 +47,10 @@ export interface EncryptFileOptions {
   readonly recipientHint?: string;
   readonly now: Date;
   readonly random: Random;
-}
-
-export interface ChangeFileOptions extends EncryptFileOptions {
   readonly identities: () => Promise<Identities>;
 }
 
-export interface EncryptedFile {
+export interface EncryptedFile extends FileChange {
   readonly path: string;
   readonly form: 'sops' | 'age';
   readonly recipients: readonly string[];
@@ -57,10 +60,15 @@ export interface EncryptedFile {
   readonly leftReadable?: readonly string[];
 }
 
-export type RecipientChange = Readonly<Record<'recipients' | 'removed', readonly string[]>>;
+export interface FileChange {
+  /** Why the file has kept its data key. */
+  readonly whyKeyStays?: string | undefined;
+}
+
+export type RecipientChange = FileChange & Readonly<Record<'recipients' | 'removed', readonly string[]>>;
 
 /** Encrypts a file in place, or repairs a SOPS file that has readable secrets. Plaintext copies in Git or in backups remain. */
-export async function encryptFile(options: ChangeFileOptions): Promise<EncryptedFile> {
+export async function encryptFile(options: EncryptFileOptions): Promise<EncryptedFile> {
   const { path } = options;
   const content = readBytes(path);
   const text = textOf(content);
@@ -73,6 +81,10 @@ export async function encryptFile(options: ChangeFileOptions): Promise<Encrypted
   }
   const encryption = await encryptionOf(options);
   if (isYaml(path)) return encryptYaml(decodeText(content, path), encryption, options);
+  if (encryption.recipients.length === 0)
+    throw new IchorError('invalid-input', `${path} is no YAML file, and Ichor encrypts other files only for age keys`, {
+      hint: `Pass one with --age, or run \`sops encrypt --in-place ${shellWord(path)}\`.`,
+    });
   await replacePrivateFile(
     path,
     await encryptAge(content, { recipients: encryption.recipients, armor: text !== undefined }),
@@ -83,9 +95,10 @@ export async function encryptFile(options: ChangeFileOptions): Promise<Encrypted
 async function encryptYaml(
   plain: string,
   encryption: SopsEncryption,
-  { path, now, random }: EncryptFileOptions,
+  options: EncryptFileOptions,
 ): Promise<EncryptedFile> {
-  const text = await encryptSops(plain, encryption, { file: path, now, random });
+  const { path } = options;
+  const text = await encryptSops(plain, encryption, contextOf(options));
   const objects = writtenObjects(text);
   const hasEffect = objects.some(({ values }) => values.some((value) => isEncryptedText(value.text)));
   await replacePrivateFile(
@@ -96,24 +109,29 @@ async function encryptYaml(
     .flatMap(({ kind, values }) => (kind === 'bundle' || kind === 'secret' ? [] : values))
     .filter((value) => !isEncryptedText(value.text) && !isMeantReadable(value.path))
     .map((value) => value.path.join('.'));
-  return { path, form: 'sops', recipients: encryption.recipients, plain, leftReadable };
+  return { path, form: 'sops', recipients: namesIn(text), plain, leftReadable };
 }
 
 /** Given recipients are added to the file's own. */
-function repairFile(options: ChangeFileOptions): Promise<EncryptedFile> {
+function repairFile(options: EncryptFileOptions): Promise<EncryptedFile> {
   return withKeysAndLock(options, async (identities) => {
-    const { path, now, random } = options;
-    const broken = await openSops(textOf(readBytes(path)) ?? '', path, identities);
-    const context = { file: path, now, random };
+    const { path } = options;
+    const context = contextOf(options);
+    const broken = await withNewDataKey(await openSops(textOf(readBytes(path)) ?? '', path, identities), context);
     // The result is opened before it replaces what may be the only copy.
-    const opened = await openSops(repairSops(await withNewDataKey(broken, context), context), path, identities);
-    const present = opened.metadata.age.map(({ recipient }) => recipient);
-    const recipients = [...new Set([...present, ...(options.recipients ?? [])])];
-    await replacePrivateFile(
+    const opened = await openSops(repairSops(broken.opened, context), path, identities);
+    const present = recipientsOf(opened.metadata.keys);
+    const wanted = alsoFor(options.recipients ?? [], present);
+    const isWidened = wanted.recipients.length > present.recipients.length;
+    const { text } = isWidened ? await changeRecipients(opened, wanted, context) : opened;
+    await replacePrivateFile(path, text);
+    return {
       path,
-      recipients.length > present.length ? await changeRecipients(opened, recipients, context) : opened.text,
-    );
-    return { path, form: 'sops', recipients, plain: plainText(opened) };
+      form: 'sops',
+      recipients: namesOf(wanted),
+      plain: plainText(opened),
+      whyKeyStays: broken.whyKeyStays,
+    };
   });
 }
 
@@ -122,12 +140,12 @@ function repairFile(options: ChangeFileOptions): Promise<EncryptedFile> {
  * Git.
  */
 export async function writeEncrypted(text: string, options: EncryptFileOptions): Promise<void> {
-  const { path, now, random } = options;
-  const { recipients } = await encryptionOf(options);
-  const context = { file: path, now, random };
-  const usual = await encryptSops(text, { recipients, rule: SECRET_VALUES_RULE }, context);
+  const { path } = options;
+  const { rule: _, macOnlyEncrypted: __, ...recipients } = await encryptionOf(options);
+  const context = contextOf(options);
+  const usual = await encryptSops(text, { ...recipients, rule: SECRET_VALUES_RULE }, context);
   // An annotation may have a secret too.
-  const sealed = readableSecrets(usual).length === 0 ? usual : await encryptSops(text, { recipients }, context);
+  const sealed = readableSecrets(usual).length === 0 ? usual : await encryptSops(text, recipients, context);
   await replacePrivateFile(path, requireSealed(sealed, path));
 }
 
@@ -149,7 +167,7 @@ export async function decryptFile(path: string, identities: () => Promise<Identi
 }
 
 /** Re-encrypts a file with a new key. Unless recipients are given, a SOPS file keeps its own and an age file uses those of `.sops.yaml`. */
-export function rotateFile(options: ChangeFileOptions): Promise<RecipientChange> {
+export function rotateFile(options: EncryptFileOptions): Promise<RecipientChange> {
   return withKeysAndLock(options, async (identities) => {
     const { path } = options;
     const content = readBytes(path);
@@ -162,24 +180,34 @@ export function rotateFile(options: ChangeFileOptions): Promise<RecipientChange>
       return changeOf(rule?.recipients ?? [], recipients);
     }
     const opened = await openSealed(path, identities);
-    const context = { file: path, now: options.now, random: options.random };
-    await replacePrivateFile(path, await rotateSops(opened, context, options.recipients));
-    const present = opened.metadata.age.map(({ recipient }) => recipient);
+    await replacePrivateFile(path, await rotateSops(opened, contextOf(options), options.recipients));
+    const present = namesOf(recipientsOf(opened.metadata.keys));
     return changeOf(present, options.recipients ?? present);
   });
 }
 
 /** Sets the recipients to the given ones or those of `.sops.yaml`. Returns undefined if the file has them already. */
-export function updateRecipients(options: ChangeFileOptions): Promise<RecipientChange | undefined> {
+export function updateRecipients(options: EncryptFileOptions): Promise<RecipientChange | undefined> {
   return withKeysAndLock(options, async (identities) => {
     const { path } = options;
     const opened = await openSealed(path, identities);
-    const { recipients } = await encryptionOf(options);
-    const present = opened.metadata.age.map((entry) => entry.recipient);
-    if (isSameSet(present, recipients)) return undefined;
-    await replacePrivateFile(path, await changeRecipients(opened, recipients, { ...options, file: path }));
-    return changeOf(present, recipients);
+    const [present, wanted] = [recipientsOf(opened.metadata.keys), await encryptionOf(options)];
+    if (options.recipients !== undefined && isSameSet(present.recipients, wanted.recipients)) return undefined;
+    if (options.recipients !== undefined) refuseOtherKeys(opened);
+    if (isSameSet(namesOf(present), namesOf(wanted))) return undefined;
+    const { text, whyKeyStays } = await changeRecipients(opened, wanted, contextOf(options));
+    if (isSameSet(namesOf(present), namesIn(text))) return undefined;
+    await replacePrivateFile(path, text);
+    return { ...changeOf(namesOf(present), namesIn(text)), whyKeyStays };
   });
+}
+
+function contextOf({ path, now, random, identities }: EncryptFileOptions): SopsContext {
+  return { file: path, now, random, identities };
+}
+
+function namesIn(text: string): readonly string[] {
+  return keysOfFile(text)?.keys ?? [];
 }
 
 function changeOf(before: readonly string[], recipients: readonly string[]): RecipientChange {
@@ -192,7 +220,7 @@ export async function createFileWithValue(
   keys: readonly string[],
   value: string,
 ): Promise<readonly string[] | undefined> {
-  const { path, now, random } = options;
+  const { path } = options;
   if (existsSync(path)) return undefined;
   if (!isYaml(path))
     throw new IchorError('not-found', `${path} does not exist, and only a YAML file can be created`, {
@@ -204,28 +232,29 @@ export async function createFileWithValue(
     keys.reduceRight<unknown>((inner, key) => ({ [key]: inner }), value),
     { defaultStringType: 'QUOTE_DOUBLE', defaultKeyType: 'PLAIN', doubleQuotedAsJSON: true, indent: 4, lineWidth: 0 },
   );
-  const encrypted = await encryptSops(text, encryption, { file: path, now, random });
+  const encrypted = await encryptSops(text, encryption, contextOf(options));
   const isCreated = await createPrivateFile(path, requireSealed(encrypted, path, { isSecret: () => true }));
-  return isCreated ? encryption.recipients : undefined;
+  return isCreated ? namesIn(encrypted) : undefined;
 }
 
 /** Sets one value of a SOPS file in place, under a new data key. Comments, order and recipients stay. */
 export function setFileValue(
-  options: Omit<ChangeFileOptions, 'recipients'>,
+  options: Omit<EncryptFileOptions, 'recipients'>,
   keys: readonly string[],
   value: string,
-): Promise<void> {
+): Promise<FileChange> {
   return withKeysAndLock(options, async (identities) => {
     const { path } = options;
-    const opened = await openSealed(path, identities);
-    const context = { file: path, now: options.now, random: options.random };
-    const text = setSopsValue(await withNewDataKey(opened, context), keys, value, context);
+    const context = contextOf(options);
+    const { opened, whyKeyStays } = await withNewDataKey(await openSealed(path, identities), context);
+    const text = setSopsValue(opened, keys, value, context);
     const { rule } = opened.metadata;
     const sealed = requireSealed(text, path, {
       isSecret: (at) => at.join('.') === keys.join('.') && !isMeantReadable(at),
       hint: `The file has the rule \`${rule.key}: ${rule.value}\`. Choose a key that it encrypts, or another file.`,
     });
-    await replacePrivateFile(path, sealed);
+    await replacePrivateFile(path, await readBack(sealed, opened.metadata.keys, context));
+    return { whyKeyStays };
   });
 }
 
@@ -235,13 +264,14 @@ async function openSealed(path: string, identities: Identities): Promise<OpenedS
   return opened;
 }
 
-/** Loads the keys before taking the lock, so that a passphrase prompt does not block other commands. */
+/** Loads the keys and tries them before taking the lock, so that a prompt for a passphrase or a PIN does not block other commands. */
 async function withKeysAndLock<Result>(
-  { path, identities }: Pick<ChangeFileOptions, 'path' | 'identities'>,
+  { path, identities }: Pick<EncryptFileOptions, 'path' | 'identities'>,
   change: (identities: Identities) => Promise<Result>,
 ): Promise<Result> {
-  readBytes(path);
+  const text = textOf(readBytes(path)) ?? '';
   const keys = await identities();
+  if (isSopsText(text)) await openSops(text, path, keys);
   return withFileEditLock(path, () => change(keys));
 }
 
@@ -251,9 +281,9 @@ async function encryptionOf(options: EncryptFileOptions): Promise<SopsEncryption
     if (options.recipients === undefined) throw reason;
     return undefined;
   });
-  if (rule !== undefined) return { ...rule, recipients: options.recipients ?? rule.recipients };
+  if (rule !== undefined) return options.recipients === undefined ? rule : onlyFor(options.recipients, rule);
   const fallback = (await options.fallback?.()) ?? { recipients: options.recipients ?? [] };
-  if (fallback.recipients.length > 0) return fallback;
+  if (namesOf(fallback).length > 0) return fallback;
   throw new IchorError(
     'secret-unavailable',
     `${options.path} cannot be encrypted: no recipient was given, and no .sops.yaml with rules is in its folder or above`,

@@ -5,6 +5,7 @@
 import { messageOf } from '../base/errors.ts';
 import { counted } from '../base/plural.ts';
 import { recipientOf } from './age.ts';
+import type { SopsProgram } from './sops/sops-keys.ts';
 
 /** Injected access to the environment, files and commands that can supply identities. */
 export interface IdentitySources {
@@ -22,6 +23,10 @@ export interface Identities {
   readonly keys: readonly string[];
   /** Each source that was searched, with its result. Shown if no key matches. */
   readonly looked: readonly string[];
+  /** A source has a key that only `sops` can use, such as one with a passphrase. */
+  readonly hasKeysOfSops?: boolean;
+  /** Absent if the program may not run. */
+  readonly sops?: SopsProgram;
 }
 
 /** SOPS_AGE_KEY, SOPS_AGE_KEY_FILE, SOPS_AGE_KEY_CMD and `sops/age/keys.txt` in the user's configuration folder. */
@@ -41,7 +46,11 @@ export async function findIdentities(sources: IdentitySources): Promise<Identiti
   }
   const found: Found[] = [];
   for (const place of places) found.push(await readKeySource(place));
-  return { keys: [...new Set(found.flatMap(({ keys }) => keys))], looked: found.map(({ summary }) => summary) };
+  return {
+    keys: [...new Set(found.flatMap(({ keys }) => keys))],
+    looked: found.map(({ summary }) => summary),
+    ...(found.some(({ hasKeysOfSops }) => hasKeysOfSops) && { hasKeysOfSops: true }),
+  };
 }
 
 /** The hint for a file that none of the keys opens. A running cluster still holds its secrets, so a lost key has a way back. */
@@ -63,6 +72,7 @@ interface KeySource {
 interface Found {
   readonly keys: readonly string[];
   readonly summary: string;
+  readonly hasKeysOfSops?: boolean;
 }
 
 async function readKeySource({ name, read }: KeySource): Promise<Found> {
@@ -79,10 +89,16 @@ async function readKeySource({ name, read }: KeySource): Promise<Found> {
   for (const key of written) if (await hasValidChecksum(key)) keys.push(key);
   const others = keys.length === written.length ? unusable : [...new Set([...unusable, DAMAGED])];
   const count = keys.length === 0 ? 'no key' : counted(keys.length, 'key');
-  return { keys, summary: `${name} (${[count, ...others].join(', ')})` };
+  const hasKeysOfSops = others.some((one) => Object.values(KEYS_OF_SOPS).includes(one));
+  return { keys, summary: `${name} (${[count, ...others].join(', ')})`, hasKeysOfSops };
 }
 
 const DAMAGED = 'a damaged key';
+const KEYS_OF_SOPS = {
+  locked: 'a passphrase-protected key, which only sops can use',
+  pem: 'an SSH or PEM key, which only sops can use',
+  plugin: 'a plugin identity, which only sops can use',
+};
 
 /** Verifies the key's checksum. A miscopied key would otherwise make a good file look damaged. */
 async function hasValidChecksum(key: string): Promise<boolean> {
@@ -109,8 +125,8 @@ function parseIdentities(text: string): {
   readonly others: readonly string[];
 } {
   if (/^\s*-----BEGIN AGE/.test(text) || text.startsWith('age-encryption.org/'))
-    return { keys: [], others: ['a passphrase-protected key, which only sops can use'] };
-  if (/^\s*-----BEGIN /.test(text)) return { keys: [], others: ['an SSH or PEM key, which only sops can use'] };
+    return { keys: [], others: [KEYS_OF_SOPS.locked] };
+  if (/^\s*-----BEGIN /.test(text)) return { keys: [], others: [KEYS_OF_SOPS.pem] };
   const lines = text.split('\n').filter((line) => !line.trimStart().startsWith('#'));
   const words = lines.flatMap((line) => line.split(/\s+/)).filter((word) => word !== '');
   const keys = words.filter((word) => /^AGE-SECRET-KEY-(?:PQ-)?1[A-Z0-9]+$/.test(word));
@@ -118,7 +134,7 @@ function parseIdentities(text: string): {
     .filter((word) => !keys.includes(word))
     .map((word) =>
       word.startsWith('AGE-PLUGIN-')
-        ? 'a plugin identity, which only sops can use'
+        ? KEYS_OF_SOPS.plugin
         : word.startsWith('AGE-SECRET-KEY-')
           ? DAMAGED
           : 'text that is not a key',

@@ -138,6 +138,7 @@ describe('identities', () => {
     });
 
     expect(found).toEqual({
+      hasKeysOfSops: true,
       keys: [made.identity],
       looked: [
         'SOPS_AGE_KEY (no key, a damaged key)',

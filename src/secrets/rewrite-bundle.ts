@@ -9,7 +9,8 @@ import { withFileEditLock } from './change-alone.ts';
 import { readOptionalFile, replacePrivateFile } from './private-file.ts';
 import { findCreationRule } from './sops/creation-rules.ts';
 import { replaceSopsContent } from './sops/edit.ts';
-import { isSopsText, openSops } from './sops/file.ts';
+import type { FileChange } from './encrypted-file.ts';
+import { isSopsText, openSops, readBack } from './sops/file.ts';
 import { hasValsReferences } from './vals.ts';
 import { refuseFalselyEncrypted, requireSealed } from './readable.ts';
 import { withNewDataKey } from './sops/rekey.ts';
@@ -29,31 +30,36 @@ export function rewriteBundle(file: BundleRewrite, before: SecretsBundle, after:
       throw new IchorError('world-moved', `${path} was changed while this run used it`, {
         hint: 'The file was left as it is. Run the same command again.',
       });
-    await replacePrivateFile(path, await protectedText(file, after));
+    await replacePrivateFile(path, (await protectedText(file, after)).text);
   });
 }
 
 /** Returns the text that `rewriteBundle` would write. Rejects if the file's current encryption cannot be preserved. */
-export async function protectedText(file: BundleRewrite, bundle: SecretsBundle): Promise<string | Uint8Array> {
-  const { path, now, random } = file;
+export async function protectedText(
+  file: BundleRewrite,
+  bundle: SecretsBundle,
+): Promise<FileChange & { readonly text: string | Uint8Array }> {
+  const { path, now, random, identities } = file;
   const [present, plain] = [(await readOptionalFile(path)) ?? '', renderBundle(bundle)];
   if (isSopsText(present)) {
-    const opened = await openSops(present, path, await file.identities());
+    const before = await openSops(present, path, await identities());
     refuseFalselyEncrypted(present, path);
-    const context = { file: path, now, random };
-    return requireSealed(replaceSopsContent(await withNewDataKey(opened, context), plain, context), path, {
+    const context = { file: path, now, random, identities };
+    const { opened, whyKeyStays } = await withNewDataKey(before, context);
+    const text = requireSealed(replaceSopsContent(opened, plain, context), path, {
       hint: 'Decrypt the file, and encrypt it again without encrypted_regex or similar options.',
     });
+    return { text: await readBack(text, opened.metadata.keys, context), whyKeyStays };
   }
   if (/^\s*-----BEGIN AGE ENCRYPTED FILE-----/.test(present)) {
     const rule = await findCreationRule(path, readOptionalFile);
-    if (rule !== undefined) return encryptAge(plain, { recipients: rule.recipients, armor: true });
+    if (rule !== undefined) return { text: await encryptAge(plain, { recipients: rule.recipients, armor: true }) };
     throw new IchorError('refused', `${path} is an age file, which does not name its recipients`, {
       hint: 'Nothing was changed. List the recipients in a .sops.yaml in the same folder, so that Ichor can re-encrypt the file.',
     });
   }
   const isOfVals = hasValsReferences(present);
-  if (!isOfVals && !/\$\{\w+\}/.test(present)) return plain;
+  if (!isOfVals && !/\$\{\w+\}/.test(present)) return { text: plain };
   throw new IchorError(
     'refused',
     `${path} takes its secrets from ${isOfVals ? 'vals' : 'the environment'}, where Ichor cannot store new ones`,

@@ -1,9 +1,10 @@
-/** The real sources of secrets: files, commands and the environment. This is the only file in this module that starts processes. */
+/** The real sources of secrets: files, commands and the environment. Only this file and `sops-process.ts` start processes. */
 import { promisify } from 'node:util';
 import { IchorError } from '../base/errors.ts';
 import { findIdentities, type Identities } from './identities.ts';
 import { readOptionalFile } from './private-file.ts';
 import type { SecretResolverOptions } from './reference.ts';
+import type { SopsProgram } from './sops/sops-keys.ts';
 
 const MAX_OUTPUT_BYTES = 1024 * 1024;
 
@@ -14,6 +15,8 @@ export interface SystemSourcesOptions {
   readonly signal?: AbortSignal;
   /** Defaults to one minute, since a password manager may prompt the user. */
   readonly timeoutMs?: number;
+  /** Set for files from Git. Their key names choose the plugins that `sops` starts, and the servers that get its tokens. */
+  readonly confinement?: { readonly allowsExec: boolean };
 }
 
 /** Builds the options for `createSecretResolver`. Identities are looked up once, when the first encrypted file is read. */
@@ -27,9 +30,23 @@ export function createSystemSources(options: SystemSourcesOptions): SecretResolv
     readFile: readOptionalFile,
     exec,
     identities: () => {
-      identities ??= findIdentities({ env: options.env, platform: process.platform, readFile: readOptionalFile, exec });
+      identities ??= findIdentities({
+        env: options.env,
+        platform: process.platform,
+        readFile: readOptionalFile,
+        exec,
+      }).then((found) => (options.confinement?.allowsExec === false ? found : { ...found, sops: sopsOf(options) }));
       return identities;
     },
+  };
+}
+
+/** Few files need the program, so its code is loaded at the first call. */
+function sopsOf(options: SystemSourcesOptions): SopsProgram {
+  const load = async (): Promise<SopsProgram> => (await import('./sops-process.ts')).installedSops(options);
+  return {
+    unwrap: async (keys) => (await load()).unwrap(keys),
+    newKey: async (recipients, purpose) => (await load()).newKey(recipients, purpose),
   };
 }
 

@@ -6,6 +6,8 @@ export interface SnapshotStore {
    * stored and this rejects with `MissingKeyError`; before a recovery it only warns.
    */
   save(chunks: AsyncIterable<Uint8Array>, how?: SnapshotOccasion): Promise<string>;
+  /** Why `save` is certain to be refused. It changes nothing. */
+  obstacle?(): Promise<{ readonly message: string; readonly hint?: string | undefined } | undefined>;
 }
 
 export interface SnapshotOccasion {

@@ -189,7 +189,7 @@ describe.skipIf(program === undefined)('the real sops', () => {
       expect(shell(project, 'sops decrypt a.yaml', lee.identity)).toContain('canary');
       follow(said);
       expect(grafted(project, earlier, read('a.yaml'))).toBe('');
-      expect(await ichor(`secrets recipients a.yaml --age ${own.recipient}`, { code: 1 })).toContain('sops rotate');
+      expect(await ichor(`secrets recipients a.yaml --age ${own.recipient}`, { code: 1 })).toContain('.sops.yaml');
     },
   );
 

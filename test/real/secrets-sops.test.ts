@@ -130,7 +130,8 @@ describe.skipIf(sops === undefined)('the real sops', () => {
     text = setSopsValue(await openSops(text, 'f', identities), ['b', 'added', 'deep'], 5, context);
     text = setSopsValue(await openSops(text, 'f', identities), ['top_unencrypted'], 'multi\nline\n', context);
     text = await rotateSops(await openSops(text, 'f', identities), context);
-    text = await changeRecipients(await openSops(text, 'f', identities), [recipient, other.recipient], context);
+    const recipients = [recipient, other.recipient];
+    ({ text } = await changeRecipients(await openSops(text, 'f', identities), { recipients }, context));
 
     const opened = run(['decrypt', file('changed.yaml', text)]);
     expect(opened.stderr).toBe('');
@@ -162,7 +163,6 @@ describe.skipIf(sops === undefined)('the real sops', () => {
     expect(readSopsValue(opened, ['a'])).toBe('secret');
     expect(run(['decrypt', changed], { SOPS_AGE_KEY_FILE: keys }).stdout).toBe('a: new\n# said\nb: 2\n');
     await expect(open(first)).rejects.toThrow('keys from 2 of its 3 key groups, but keys were found for only 1');
-    await expect(rotateSops(opened, context)).rejects.toMatchObject({ hint: expect.stringContaining('sops rotate') });
   });
 
   test.each([

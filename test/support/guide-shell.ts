@@ -103,7 +103,10 @@ async function prepare(sandbox: Sandbox): Promise<void> {
   const context = { file: 'secrets.sops.yaml', now: new Date(), random: systemRandom };
   const files = {
     'keys.txt': `${identity}\n`,
-    '.sops.yaml': rulesText([recipient], [recipient, await identityToRecipient(await generateIdentity())]),
+    '.sops.yaml': rulesText(
+      { recipients: [recipient] },
+      { recipients: [recipient, await identityToRecipient(await generateIdentity())] },
+    ),
     ...Object.fromEntries(Object.entries(GUIDE_CLUSTERS).map(([name, text]) => [`${name}.yaml`, text])),
     'secrets.sops.yaml': await encryptSops(bundle, { recipients: [recipient] }, context),
   };

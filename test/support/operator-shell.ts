@@ -18,7 +18,7 @@ import { createBusyClock, runOnSimulation } from '../talos/lab/simulated-command
 import { loadSound } from './cluster-file.ts';
 
 /** `text` names its bundle `secrets.yaml`. All is removed when the test ends. */
-export async function operatorShell(text: string) {
+export async function operatorShell(text: string, env: Readonly<Record<string, string>> = {}) {
   const folder = mkdtempSync(join(tmpdir(), 'ichor-operator-'));
   const write = (name: string, content: string): void => {
     mkdirSync(dirname(join(folder, name)), { recursive: true });
@@ -72,6 +72,7 @@ export async function operatorShell(text: string) {
       const place = {
         simulation,
         folder,
+        env,
         proxmox,
         fetchImages: factories.fetch,
         onLine: (line: string) => void lines.push(line),

@@ -1,15 +1,13 @@
 /** Saves Kubernetes Secrets that must outlive the cluster, in an encrypted file beside the cluster file. */
 import { existsSync } from 'node:fs';
-import { readFile } from 'node:fs/promises';
-import { basename, dirname, join, resolve } from 'node:path';
+import { basename, join, resolve } from 'node:path';
 import { stringify } from 'yaml';
 import { wallClock } from '../../base/system.ts';
 import type { Manifest } from '../../kubernetes/port.ts';
 import { ensurePrivateFolder, readOptionalFile } from '../../secrets/private-file.ts';
 import { writeEncrypted } from '../../secrets/encrypted-file.ts';
-import { recipientsOfFile } from '../../secrets/recipients.ts';
 import { findCreationRule } from '../../secrets/sops/creation-rules.ts';
-import { createSystemSources } from '../../secrets/system-sources.ts';
+import { bundleRecipients, identitiesOf } from '../credentials/secrets.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { simulatedState } from '../environment/environment.ts';
 import type { Host } from '../environment/host.ts';
@@ -36,14 +34,16 @@ export async function writeKeptSecrets(
   const path = simulated === undefined ? resolve(host.cwd, named) : simulatedKeptSecretsPath(named, simulated);
   if (simulated !== undefined) await ensurePrivateFolder(simulatedState(simulated));
   const text = stringify({ apiVersion: 'v1', kind: 'List', items }, { lineWidth: 0, aliasDuplicateObjects: false });
-  const found = recipients ?? (await recipientsOfBundle(host, cluster, path));
-  const options = { path, now: wallClock.date(), random: host.random };
+  const hasRule = recipients === undefined && (await findCreationRule(path, readOptionalFile)) !== undefined;
+  const fallback = async () => (recipients === undefined ? bundleRecipients(host, cluster) : { recipients });
+  const options = { path, now: wallClock.date(), random: host.random, identities: identitiesOf(host, cluster) };
   const before = await readFileKeys(host, path);
-  await writeEncrypted(text, found === undefined ? options : { ...options, recipients: found });
+  await writeEncrypted(text, { ...options, fallback, ...(recipients && { recipients }) });
   const file = simulated === undefined ? named : path;
   if (simulated === undefined) await reportAccess(host, file);
   if (before !== undefined) await reportChangedKeys(host, file, before);
-  else if (found !== recipients) warnOfDroppedKeys(host, file, await readFileKeys(host, cluster.secrets));
+  else if (recipients === undefined && !hasRule)
+    await warnOfDroppedKeys(host, file, await readFileKeys(host, cluster.secrets));
   return file;
 }
 
@@ -55,7 +55,7 @@ async function reportChangedKeys(host: Host, file: string, before: KeyedFile): P
     host.say(
       `warning: ${file} is now also encrypted for ${added.join(', ')}\n  hint: If that is wrong, correct .sops.yaml, and run \`ichor secrets recipients\` on the file before you commit it.`,
     );
-  warnOfDroppedKeys(host, file, { ...before, file: 'its last version' });
+  await warnOfDroppedKeys(host, file, { ...before, file: 'its last version' });
   await reportRemainingAccess(
     host,
     file,
@@ -74,12 +74,4 @@ export function withSimulatedKept(cluster: Cluster, simulated: string | undefine
   if (named === undefined || simulated === undefined || !existsSync(simulatedKeptSecretsPath(named, simulated)))
     return cluster;
   return { ...cluster, addonFiles: { [named]: 'simulated', ...cluster.addonFiles } };
-}
-
-async function recipientsOfBundle(host: Host, cluster: Cluster, path: string): Promise<readonly string[] | undefined> {
-  const bundle = resolve(host.cwd, cluster.secrets);
-  if ((await findCreationRule(path, readOptionalFile)) !== undefined || !existsSync(bundle)) return undefined;
-  const folder = dirname(resolve(host.cwd, cluster.file));
-  const { identities } = createSystemSources({ folder, env: host.env, signal: host.signal });
-  return recipientsOfFile(await readFile(bundle, 'utf8'), bundle, identities);
 }

@@ -6,13 +6,14 @@ import { shellWord } from '../../base/shell-word.ts';
 import { readOptionalFile } from '../../secrets/private-file.ts';
 import { findRulesFile } from '../../secrets/sops/creation-rules.ts';
 import type { SopsEncryption } from '../../secrets/sops/file.ts';
+import { namesOf } from '../../secrets/sops/data-key.ts';
+import { alsoFor } from '../../secrets/sops/key-rule.ts';
 import { SECRET_VALUES_RULE } from '../../secrets/sops/rules.ts';
 import { writtenObjects } from '../../secrets/written-values.ts';
 import { encryptableFilesOf } from '../../spec/secret-sources.ts';
 import type { Host } from '../environment/host.ts';
 import { loadFile } from '../project/cluster-file.ts';
 import { defaultFile } from '../project/default-file.ts';
-import { readFileKeys, warnOfDroppedKeys } from './file-access.ts';
 import { readFluxKey } from './flux-key.ts';
 import { bundleRecipients } from './secrets.ts';
 import { smallText } from './surroundings.ts';
@@ -21,20 +22,26 @@ import { smallText } from './surroundings.ts';
  * Unless recipients are `given`, they are those who open the bundle of the cluster in this folder. A Kubernetes Secret that is left to Flux
  * also gets Flux' key, and keeps its kind and name readable.
  */
-export async function defaultEncryption(host: Host, file: string, given?: readonly string[]): Promise<SopsEncryption> {
+export async function defaultEncryption(
+  host: Host,
+  file: string,
+  given: readonly string[] | undefined,
+  onInherited: (bundle: string) => void,
+): Promise<SopsEncryption> {
   const { cwd } = host;
   const path = resolve(cwd, file);
   const isSecret = /\.ya?ml$/.test(file) && writtenObjects(smallText(path)).some(({ kind }) => kind === 'secret');
   if (given !== undefined && !isSecret) return { recipients: given };
   const cluster = existsSync(resolve(cwd, defaultFile(cwd))) ? (await loadFile(host)).cluster : undefined;
-  const owners = given ?? (cluster === undefined ? [] : await bundleRecipients(host, cluster));
-  if (cluster && given === undefined) warnOfDroppedKeys(host, file, await readFileKeys(host, cluster.secrets));
+  const isInherited = cluster !== undefined && given === undefined;
+  const owners = isInherited ? await bundleRecipients(host, cluster) : { recipients: given ?? [] };
+  if (isInherited) onInherited(cluster.secrets);
   const isOpenedByIchor = cluster && encryptableFilesOf(cluster).some((one) => resolve(cwd, one) === path);
-  if (!isSecret || isOpenedByIchor || owners.length === 0) return { recipients: owners };
+  if (!isSecret || isOpenedByIchor || namesOf(owners).length === 0) return owners;
   const flux = cluster && (await readFluxKey(host, cluster));
   const rules = await findRulesFile(path, readOptionalFile);
-  if (flux === undefined) return { recipients: owners, ...(rules && { rule: SECRET_VALUES_RULE }) };
-  const recipients = given ?? [...new Set([...owners, ...flux.recipients])];
+  if (flux === undefined) return { ...owners, ...(rules && { rule: SECRET_VALUES_RULE }) };
+  const keys = given === undefined ? alsoFor(flux.recipients, owners) : owners;
   const hint = `Write a rule for it in .sops.yaml, with your key, Flux' public key and \`encrypted_regex: ${SECRET_VALUES_RULE.value}\`.`;
   if (rules !== undefined && given === undefined && flux.recipients.length === 0)
     throw new IchorError(
@@ -44,9 +51,9 @@ export async function defaultEncryption(host: Host, file: string, given?: readon
         hint: `Nothing was written. ${hint}`,
       },
     );
-  if (!flux.recipients.some((key) => recipients.includes(key)))
+  if (!flux.recipients.some((key) => keys.recipients.includes(key)))
     host.say(
       `warning: no recipient of ${file} is known as Flux' key\n  hint: ${hint} Then run \`ichor secrets recipients ${shellWord(file)}\`.`,
     );
-  return { recipients, rule: SECRET_VALUES_RULE };
+  return { ...keys, rule: SECRET_VALUES_RULE };
 }

@@ -1,7 +1,8 @@
 /** Tells the author of an encrypted file what is unexpected about the keys that open it. Every command that writes one ends here. */
 import { relative, resolve } from 'node:path';
 import { shellWord } from '../../base/shell-word.ts';
-import { canEncryptFor, recipientOf } from '../../secrets/age.ts';
+import { recipientOf } from '../../secrets/age.ts';
+import { decryptFile, type FileChange } from '../../secrets/encrypted-file.ts';
 import { readOptionalFile } from '../../secrets/private-file.ts';
 import { recipientFindings, type KeyedFile } from '../../secrets/recipient-check.ts';
 import { isAgeName, keysOfFile } from '../../secrets/sops/key-names.ts';
@@ -16,8 +17,10 @@ import type { Host } from '../environment/host.ts';
 export async function reportAccess(host: Host, file: string, given?: readonly string[]): Promise<void> {
   const keyed = await reportRecipients(host, file, given);
   if (keyed === undefined) return;
-  const { keys, looked } = await createSystemSources({ ...host, folder: host.cwd }).identities();
+  const { identities } = createSystemSources({ ...host, folder: host.cwd });
+  const { keys, looked } = await identities();
   if ((await Promise.all(keys.map(recipientOf))).some((own) => keyed.keys.includes(own))) return;
+  if (await decryptFile(resolve(host.cwd, file), identities).catch(() => undefined)) return;
   host.say(
     `warning: no key on this computer opens ${file}; it is encrypted for ${keyed.keys.join(', ')}\n  hint: Make sure that somebody has one of these keys before you rely on the file. If they are lost, replace them in .sops.yaml, and write the file again (docs/guide/secrets.md). Looked in: ${looked.join('; ')}.`,
   );
@@ -34,24 +37,21 @@ export async function reportRecipients(
   return keyed;
 }
 
-/** For a file that gets a new value or loses a recipient. Returns whether it has warned. */
-export async function warnIfDataKeyStays(host: Host, file: string): Promise<boolean> {
-  const keyed = await readFileKeys(host, file);
-  if (keyed === undefined) return false;
-  const others = (await Promise.all(keyed.keys.map(async (key) => ((await canEncryptFor([key])) ? [] : key)))).flat();
-  if (others.length === 0 && !keyed.needsSops) return false;
-  host.say(
-    `warning: ${file} keeps its data key, since Ichor cannot encrypt a new one for ${others.join(', ') || 'key groups'}. A former recipient who knows that key can read new values\n  hint: Run \`sops rotate --in-place ${shellWord(file)}\` before you commit the file.`,
-  );
-  return true;
+/** For a file that gets a new value or loses a recipient. */
+export function warnIfDataKeyStays(host: Host, file: string, { whyKeyStays }: FileChange): void {
+  if (whyKeyStays !== undefined)
+    host.say(
+      `warning: ${file} keeps its data key, since a new one needs sops, and ${whyKeyStays}. A former recipient who knows that key can read new values\n  hint: Run \`sops rotate --in-place ${shellWord(file)}\` before you commit the file.`,
+    );
 }
 
-/** For a new file whose recipients come from another file, or that replaces one: only age keys carry over. */
-export function warnOfDroppedKeys(host: Host, file: string, model: KeyedFile | undefined): void {
-  const dropped = model?.keys.filter((key) => !isAgeName(key)) ?? [];
+/** For a written file whose recipients come from `model`, or that replaces it. Without sops, only age keys carry over. */
+export async function warnOfDroppedKeys(host: Host, file: string, model: KeyedFile | undefined): Promise<void> {
+  const keys = (await readFileKeys(host, file))?.keys ?? [];
+  const dropped = model?.keys.filter((key) => !isAgeName(key) && !keys.includes(key)) ?? [];
   if (dropped.length > 0)
     host.say(
-      `warning: ${file} is not encrypted for ${dropped.join(', ')}, unlike ${model?.file}, since Ichor encrypts only for age keys\n  hint: List all keys in .sops.yaml, and run \`sops updatekeys ${shellWord(file)}\`.`,
+      `warning: ${file} is not encrypted for ${dropped.join(', ')}, unlike ${model?.file}\n  hint: List all keys in .sops.yaml, and run \`sops updatekeys ${shellWord(file)}\`.`,
     );
 }
 

@@ -17,7 +17,7 @@ import type { Host } from '../environment/host.ts';
 import type { FindChartLogin } from '../../addons/helm/login.ts';
 import { gitOpsCredentials } from '../../spec/gitops.ts';
 
-export type SecretHost = Pick<Host, 'cwd' | 'env' | 'signal' | 'redactor'>;
+export type SecretHost = Pick<Host, 'cwd' | 'env' | 'signal' | 'redactor' | 'confinement'>;
 
 function systemSourcesOf(host: SecretHost, { file }: Pick<Cluster, 'file'>): SecretResolverOptions {
   return createSystemSources({ ...host, folder: dirname(resolve(host.cwd, file)) });

@@ -81,12 +81,15 @@ async function openBundleWriter(
 ): Promise<BundleWriter> {
   const opened = { ...bundleFile(host, site.cluster), random: host.random };
   const file = () => ({ ...opened, now: wallClock.date() });
-  const isEncrypted = (await protectedText(file(), planned)) !== renderBundle(planned);
+  const trial = await protectedText(file(), planned);
+  const isEncrypted = trial.text !== renderBundle(planned);
   await reportRecipients(host, site.cluster.secrets);
-  await warnIfDataKeyStays(host, site.cluster.secrets);
+  warnIfDataKeyStays(host, site.cluster.secrets, trial);
   const recipients = isEncrypted ? [] : await backupRecipients(host, site.cluster);
-  const encrypt = (bundle: SecretsBundle) =>
-    isEncrypted ? protectedText(file(), bundle) : encryptAge(renderBundle(bundle), { recipients, armor: true });
+  const encrypt = async (bundle: SecretsBundle) =>
+    isEncrypted
+      ? (await protectedText(file(), bundle)).text
+      : encryptAge(renderBundle(bundle), { recipients, armor: true });
   const copy = isEncrypted || recipients.length > 0 ? bundleCopyPath(site) : undefined;
   let written = stored;
   return {

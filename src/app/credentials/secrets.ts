@@ -14,7 +14,10 @@ import {
   type LoadedBundle,
 } from '../../secrets/bundle-file.ts';
 import { generateBundle, type PendingBundle } from '../../secrets/bundle.ts';
-import { encryptAgeStream } from '../../secrets/age.ts';
+import { IchorError } from '../../base/errors.ts';
+import { namesOf } from '../../secrets/sops/data-key.ts';
+import type { SopsRecipients } from '../../secrets/sops/key-rule.ts';
+import { canEncryptFor, encryptAgeStream } from '../../secrets/age.ts';
 import { recipientsOfFile } from '../../secrets/recipients.ts';
 import { createSystemSources } from '../../secrets/system-sources.ts';
 import type { Cluster } from '../../spec/model.ts';
@@ -22,7 +25,6 @@ import type { TalosCredentials } from '../../talos-api/port.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
 import type { Host } from '../environment/host.ts';
 import { secretValuesOf } from '../../secrets/redact.ts';
-import { reportAccess } from './file-access.ts';
 
 /** Lifetime of a run's own credentials. It does not apply to credentials written for the user. */
 const RUN_CREDENTIALS_MS = 24 * 3_600_000;
@@ -47,15 +49,25 @@ export async function openBundle(host: Host, cluster: Cluster): Promise<SecretsB
 }
 
 /** Empty if the bundle is missing or not encrypted. */
-export async function bundleRecipients(host: Host, cluster: Cluster): Promise<readonly string[]> {
+export async function bundleRecipients(host: Host, cluster: Cluster): Promise<SopsRecipients> {
   const path = bundlePath(host, cluster);
   const text = existsSync(path) ? await readFile(path, 'utf8') : '';
-  return (await recipientsOfFile(text, path, identitiesOf(host, cluster))) ?? [];
+  return (await recipientsOfFile(text, path, identitiesOf(host, cluster))) ?? { recipients: [] };
 }
 
-/** The bundle's recipients plus `backup.recipients`. */
+/** The bundle's plain age recipients plus `backup.recipients`. Empty only if the bundle is not encrypted: otherwise that is refused. */
 export async function backupRecipients(host: Host, cluster: Cluster): Promise<readonly string[]> {
-  return [...new Set([...(await bundleRecipients(host, cluster)), ...(cluster.backup?.recipients ?? [])])];
+  const ofBundle = await bundleRecipients(host, cluster);
+  const plain = await Promise.all(ofBundle.recipients.map(async (one) => ((await canEncryptFor([one])) ? one : [])));
+  const all = [...new Set([...plain.flat(), ...(cluster.backup?.recipients ?? [])])];
+  if (all.length > 0 || namesOf(ofBundle).length === 0) return all;
+  throw new IchorError(
+    'refused',
+    `backups cannot be encrypted: they need a plain age key, and ${cluster.secrets} has only ${namesOf(ofBundle).join(', ')}`,
+    {
+      hint: 'Make one with `age-keygen`, keep its private half safe, and set `backup: { recipients: [age1…] }` in the cluster file.',
+    },
+  );
 }
 
 /** Returns a function that encrypts for the backup recipients, or undefined if there are no recipients. */
@@ -113,6 +125,7 @@ export async function openOrDraftBundle(
     path: bundlePath(host, cluster),
     now: wallClock.date(),
     random: host.random,
+    identities: identitiesOf(host, cluster),
     content: { kind: 'new', talos: cluster.talos },
     ...(protection === undefined ? {} : { protection }),
   });
@@ -124,6 +137,7 @@ export async function openOrDraftBundle(
         `Created the secrets of ${cluster.name}: ${cluster.secrets}${kept.isEncrypted ? ', encrypted' : ''}. Keep this file: without it you lose access to the cluster.`,
       );
       report(host, kept);
+      const { reportAccess } = await import('./file-access.ts');
       await reportAccess(host, cluster.secrets);
     },
   };
@@ -160,11 +174,7 @@ function bundlePath(host: Host, cluster: Cluster): string {
 }
 
 function clusterSecretSources(host: Host, cluster: Cluster) {
-  return createSystemSources({
-    folder: dirname(resolve(host.cwd, cluster.file)),
-    env: host.env,
-    signal: host.signal,
-  });
+  return createSystemSources({ ...host, folder: dirname(resolve(host.cwd, cluster.file)) });
 }
 
 function report(host: Host, loaded: LoadedBundle): SecretsBundle {

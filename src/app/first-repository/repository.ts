@@ -1,6 +1,7 @@
 /** Makes the files of a first repository for Flux. Secrets are encrypted in memory, and no existing file is replaced. */
 import { existsSync, lstatSync, readdirSync } from 'node:fs';
 import { dirname, join, relative, resolve, sep } from 'node:path';
+import { stringify } from 'yaml';
 import { IchorError } from '../../base/errors.ts';
 import { wallClock } from '../../base/system.ts';
 import { createFile, makeFolder } from '../../base/written-file.ts';
@@ -9,6 +10,8 @@ import { readOptionalFile } from '../../secrets/private-file.ts';
 import { recipientsOfFile } from '../../secrets/recipients.ts';
 import { findCreationRule } from '../../secrets/sops/creation-rules.ts';
 import { encryptSops, type SopsEncryption } from '../../secrets/sops/file.ts';
+import { namesOf } from '../../secrets/sops/data-key.ts';
+import { alsoFor, asKeyRule, type SopsRecipients } from '../../secrets/sops/key-rule.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { ownRecipient } from '../credentials/own-key.ts';
 import { identitiesOf } from '../credentials/secrets.ts';
@@ -76,20 +79,21 @@ export async function draftRepository(host: Host, request: RepositoryRequest): P
     ...(access.kind === 'token' && { token: access.token }),
   };
   const secretsText = Object.entries(secrets).map(([name, value]) => `${name}: ${JSON.stringify(value)}\n`);
+  const context = { now: wallClock.date(), random: host.random, identities: identitiesOf(host, undefined) };
   const encrypted = async (file: string, text: string, encryption: SopsEncryption): Promise<string> =>
-    requireSealed(await encryptSops(text, encryption, { file, now: wallClock.date(), random: host.random }), file);
-  const shared = { recipients: [...owners, flux.recipient], rule: SECRET_VALUES_RULE };
+    requireSealed(await encryptSops(text, encryption, { ...context, file }), file);
+  const shared = { ...alsoFor([flux.recipient], owners), rule: SECRET_VALUES_RULE };
   const example = appSecret(Buffer.from(host.random.bytes(16)).toString('hex'));
   const rules = nearestRules(resolve(host.cwd, folder));
   const ownRenovateConfig = RENOVATE_FILES.map((name) => join(folder, checkout, name)).find((path) =>
     existsSync(resolve(host.cwd, path)),
   );
   const files = {
-    ...(rules === undefined && { [RULES_FILE]: rulesText(owners, shared.recipients) }),
-    [FLUX_SECRETS_FILE]: await encrypted(FLUX_SECRETS_FILE, secretsText.join(''), { recipients: owners }),
+    ...(rules === undefined && { [RULES_FILE]: rulesText(owners, shared) }),
+    [FLUX_SECRETS_FILE]: await encrypted(FLUX_SECRETS_FILE, secretsText.join(''), owners),
     ...(key && { [PUBLIC_KEY_FILE]: `${key.publicKey}\n` }),
     ...manifestFiles({ ...request, cluster: cluster.name }),
-    ...(rules !== undefined && { [join(KUBERNETES_FOLDER, RULES_FILE)]: folderRulesText(shared.recipients) }),
+    ...(rules !== undefined && { [join(KUBERNETES_FOLDER, RULES_FILE)]: folderRulesText(shared) }),
     [APP_SECRET_FILE]: await encrypted(APP_SECRET_FILE, example, shared),
     ...(ownRenovateConfig === undefined && { [join(checkout, 'renovate.json')]: renovateText() }),
   };
@@ -99,7 +103,7 @@ export async function draftRepository(host: Host, request: RepositoryRequest): P
     bundle: cluster.secrets,
     synced: join(folder, KUBERNETES_FOLDER, sep),
     ...(key && { deployKey: key.publicKey }),
-    ...(rules && { missingRule: { file: relative(host.cwd, rules), rule: appRule(below, shared.recipients) } }),
+    ...(rules && { missingRule: { file: relative(host.cwd, rules), rule: appRule(below, shared) } }),
     ...(ownRenovateConfig && { ownRenovateConfig }),
   };
 }
@@ -118,13 +122,13 @@ export async function writeRepository(host: Host, { files, bundle }: FirstReposi
 }
 
 /** Whoever opens the cluster's secrets, or will open them, also opens the new files. */
-async function ownersOf(host: Host, { cluster, recipients = [] }: RepositoryRequest): Promise<readonly string[]> {
+async function ownersOf(host: Host, { cluster, recipients = [] }: RepositoryRequest): Promise<SopsRecipients> {
   const path = resolve(host.cwd, cluster.secrets);
   const bundle = await readOptionalFile(path);
-  const ofBundle = bundle === undefined ? [] : await recipientsOfFile(bundle, path, identitiesOf(host, undefined));
-  const known = [...new Set([...(ofBundle ?? []), ...recipients])];
-  if (known.length > 0) return known;
-  return (await findCreationRule(path, readOptionalFile))?.recipients ?? [await ownRecipient(host)];
+  const ofBundle = await recipientsOfFile(bundle ?? '', path, identitiesOf(host, undefined));
+  const known = alsoFor(recipients, ofBundle ?? { recipients: [] });
+  if (namesOf(known).length > 0) return known;
+  return alsoFor([], (await findCreationRule(path, readOptionalFile)) ?? { recipients: [await ownRecipient(host)] });
 }
 
 /** A new `.sops.yaml` would hide one in a folder above. */
@@ -133,29 +137,34 @@ function nearestRules(folder: string): string | undefined {
   return dirname(folder) === folder ? undefined : nearestRules(dirname(folder));
 }
 
-function appRule(folder: string, recipients: readonly string[]): string {
+/** The keys of a rule, for a place after four characters. */
+function keyLines(keys: SopsRecipients): string {
+  return stringify(asKeyRule(keys), { lineWidth: 0 }).trimEnd().replaceAll('\n', '\n    ');
+}
+
+function appRule(folder: string, recipients: SopsRecipients): string {
   return [
     `  - path_regex: ${JSON.stringify(`^${folder.replaceAll(/[$()*+.?[\\\]^{|}]/g, String.raw`\$&`)}/`)}`,
     `    ${SECRET_VALUES_RULE.key}: "${SECRET_VALUES_RULE.value}"`,
-    `    age: ${recipients.join(',')}`,
+    `    ${keyLines(recipients)}`,
   ].join('\n');
 }
 
-export function rulesText(owners: readonly string[], withFlux: readonly string[]): string {
+export function rulesText(owners: SopsRecipients, withFlux: SopsRecipients): string {
   return `creation_rules:
   # The Secrets of applications. The last key is that of Flux.
 ${appRule(KUBERNETES_FOLDER, withFlux)}
   # All other files, such as the Talos secrets. Flux cannot open them.
-  - age: ${owners.join(',')}
+  - ${keyLines(owners)}
 `;
 }
 
 /** Ichor takes the `.sops.yaml` that is nearest to a file, so new Secrets get Flux' key although the user's own rules lack it. */
-function folderRulesText(withFlux: readonly string[]): string {
+function folderRulesText(withFlux: SopsRecipients): string {
   return `creation_rules:
   # The Secrets of applications. The last key is that of Flux.
   - ${SECRET_VALUES_RULE.key}: "${SECRET_VALUES_RULE.value}"
-    age: ${withFlux.join(',')}
+    ${keyLines(withFlux)}
 `;
 }
 

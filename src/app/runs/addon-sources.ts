@@ -53,7 +53,7 @@ export function addonSources(
   secrets = resolverOf(host, cluster),
 ): AddonSources {
   const folder = dirname(resolve(host.cwd, cluster.file));
-  const sources = createSystemSources({ folder, env: host.env, signal: host.signal });
+  const sources = createSystemSources({ ...host, folder });
   const { confinement } = host;
   const program = withRetriedDownloads(createHelm({ env: host.env, folder: host.cwd, accessTo }), wallClock);
   const helm: typeof program = async (command, session, signal) => {

@@ -1,6 +1,7 @@
 /** Assembles everything that a command needs to work on a cluster. This is the only file that chooses implementations for the ports. */
 import { setMaxListeners } from 'node:events';
 import { hostname } from 'node:os';
+import { IchorError } from '../../base/errors.ts';
 import { wallClock } from '../../base/system.ts';
 import { wantedImages } from '../../images/node-image.ts';
 import { createServerInspector } from '../../kubernetes/inspect-server.ts';
@@ -23,6 +24,7 @@ import { listKnownBackups } from '../backups/last-place.ts';
 import { withSimulatedKept, writeKeptSecrets } from '../backups/kept-secrets.ts';
 import { newestBundleCopy } from '../credentials/bundle-copies.ts';
 import type { PreparedRotation } from '../credentials/rotation.ts';
+import { backupRecipients } from '../credentials/secrets.ts';
 import { readUpkeep } from '../diagnosis/upkeep.ts';
 import type { Host } from '../environment/host.ts';
 import type { Environment } from '../environment/environment.ts';
@@ -164,6 +166,11 @@ function openSnapshots(host: Host, request: SessionRequest, bundle: SecretsBundl
       const { takeAutomaticCopy } = await import('../backups/take-backup.ts');
       return takeAutomaticCopy(host, { ...request, bundle }, chunks, occasion);
     },
+    obstacle: () =>
+      backupRecipients(host, request.cluster).then(
+        () => undefined,
+        (reason: unknown) => (reason instanceof IchorError && reason.code === 'refused' ? reason : undefined),
+      ),
   };
 }
 

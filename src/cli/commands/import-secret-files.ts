@@ -14,6 +14,8 @@ import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
 import type { IchorContext } from '../context.ts';
 import { say } from '../output.ts';
 import { requireSealed } from '../../secrets/readable.ts';
+import { identitiesOf } from '../../app/credentials/secrets.ts';
+import { onlyFor } from '../../secrets/sops/key-rule.ts';
 import { reportAccess } from '../../app/credentials/file-access.ts';
 
 /** The file for secrets that are not part of the bundle format. */
@@ -53,6 +55,7 @@ export async function writeSecretFiles(
     path: resolve(context.cwd, file),
     now: wallClock.date(),
     random: context.random,
+    identities: identitiesOf(context, undefined),
     content: { kind: 'given', bundle },
     ...(age !== undefined && { protection: { kind: 'recipients', recipients: age } }),
   });
@@ -97,13 +100,18 @@ async function encryptVariables(
   if (existsSync(resolve(context.cwd, file))) throw alreadyExistsError(file);
   const rule = await ruleFor(context, target);
   const values = stringify(Object.fromEntries(variables.map(({ name, value }) => [name, value])));
-  const text = await encryptSops(values, rule, { file, now: wallClock.date(), random: context.random });
+  const text = await encryptSops(values, rule, {
+    file,
+    now: wallClock.date(),
+    random: context.random,
+    identities: identitiesOf(context, undefined),
+  });
   return requireSealed(text, file, { isSecret: () => true });
 }
 
 async function ruleFor(context: IchorContext, { file, age }: SecretsTarget): Promise<SopsEncryption> {
   const rule = await findCreationRule(resolve(context.cwd, file), readOptionalFile);
-  if (age !== undefined) return { ...rule, recipients: age };
+  if (age !== undefined) return onlyFor(age, rule);
   if (rule !== undefined) return rule;
   throw new IchorError('secret-unavailable', `${file} cannot be encrypted: no .sops.yaml rule matches its path`, {
     hint: 'Run the command again with --own-key: it encrypts for your age key, and creates one if you have none. Or give a public key with --age age1…, or write a .sops.yaml (docs/guide/secrets.md).',

@@ -30,6 +30,7 @@ import type { InitFlags } from './init.ts';
 import { gatewayDoubt, numberedFrom, numberingProblem } from '../../app/onboarding/addresses.ts';
 import { plainIsoUrl } from '../../app/onboarding/plain-images.ts';
 import { fullVersion } from '../../spec/template.ts';
+import { identitiesOf } from '../../app/credentials/secrets.ts';
 import { reportAccess } from '../../app/credentials/file-access.ts';
 
 export async function initFromMachines(context: IchorContext, flags: InitFlags, file: string): Promise<void> {
@@ -210,6 +211,7 @@ async function writeSecrets(
     path,
     now: wallClock.date(),
     random: context.random,
+    identities: identitiesOf(context, undefined),
     content: { kind: 'new', talos },
     ...optional('protection', protection),
   });

@@ -64,7 +64,7 @@ export function rotate({ secret, dropsOld = false }: RotateOptions): Operation<R
     note: (_, { file, isResumed }) =>
       isResumed
         ? `An earlier run began this rotation; ${file} has the old and the new secrets.`
-        : `${file} is re-encrypted for the same age keys. If one of those keys has leaked, first run \`ichor secrets rotate ${file} --age NEW-KEY\`, and remove the leaked key from \`backup.recipients\`.`,
+        : `${file} is re-encrypted for the same keys. If one of those keys has leaked, first run \`ichor secrets rotate ${file} --age NEW-KEY\`, and remove the leaked key from \`backup.recipients\`.`,
     end: (run) => endingOf(run, secret === 'all'),
   };
 }

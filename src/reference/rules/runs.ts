@@ -163,6 +163,12 @@ export const RUN_RULES = {
     'Finish the rotation that added it, drop it with `ichor rotate`, or declare it in a patch.',
     'in-plan',
   ],
+  'no-backup-key': [
+    'warning',
+    'The bundle is encrypted only for keys that cannot encrypt a backup, such as PGP, KMS or a YubiKey. A run that takes a backup is refused.',
+    'Set `backup.recipients` to a plain age key.',
+    'in-plan',
+  ],
   'no-bundle-copy': [
     'warning',
     'A rotation has no age recipient, so it keeps no copy of the new bundle.',

@@ -7,7 +7,7 @@ import { dirname, join, relative, resolve } from 'node:path';
 import { IchorError, messageOf } from '../../base/errors.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { positionOf, readYaml } from '../yaml-source.ts';
-import type { SopsEncryption } from './file.ts';
+import { keysOfRule, type SopsEncryption } from './key-rule.ts';
 import { goRegExp, ruleOf } from './rules.ts';
 import { isAgeName, keyNames, type FileKeys } from './key-names.ts';
 
@@ -31,22 +31,20 @@ export async function findCreationRule(path: string, readFile: ReadFile): Promis
   const found = file && matchingRule(file, resolve(path));
   if (file === undefined || found === undefined) return undefined;
   const { rule, name, where } = found;
-  const recipients = recipientsOf(rule);
-  if (recipients.length === 0) {
-    throw new IchorError('invalid-input', `${name} has no age recipient`, {
-      where,
-      hint: 'Add `age: age1…`; other kinds of keys are not supported here.',
-    });
-  }
+  const names = keyNames(rule);
+  if (names.length === 0)
+    throw new IchorError('invalid-input', `${name} has no key`, { where, hint: 'Add `age: age1…`.' });
+  const isAllAge = names.every(isAgeName) && listField(rule, 'key_groups').length <= 1;
   return {
-    recipients,
+    recipients: names.filter(isAgeName),
+    ...(!isAllAge && { allKeys: keysOfRule(rule) }),
     rule: ruleOf(rule, name),
     macOnlyEncrypted: rule['mac_only_encrypted'] === true,
     from: file.config,
   };
 }
 
-/** All keys of the same rule, also those for which Ichor cannot encrypt. */
+/** The names of the same rule's keys. */
 export async function findRuleKeys(
   path: string,
   readFile: ReadFile,
@@ -111,26 +109,14 @@ export function checkCreationRules(text: string, config: string): readonly Findi
       const pattern = rule['path_regex'];
       if (typeof pattern === 'string') goRegExp(pattern);
       ruleOf(rule, config);
-      const recipients = recipientsOf(rule);
+      const recipients = keyNames(rule);
       if (recipients.some((recipient) => recipient.startsWith('AGE-SECRET-KEY-')))
         return [
           finding('error', 'it contains a private key', 'Generate a new key, and list only its public key (age1…).'),
         ];
-      return recipients.length > 0
-        ? []
-        : [finding('warning', 'it has no age recipient; Ichor cannot encrypt files for it')];
+      return recipients.length > 0 ? [] : [finding('warning', 'it has no key, so no file can be encrypted for it')];
     } catch (reason) {
       return [finding('error', messageOf(reason))];
     }
   });
-}
-
-function recipientsOf(rule: Readonly<Record<string, unknown>>): readonly string[] {
-  const groups: unknown = rule['key_groups'];
-  if (Array.isArray(groups) && groups.length > 1) {
-    throw new IchorError('invalid-input', 'creation rules with several key_groups (Shamir) are not supported', {
-      hint: 'List all recipients under `age`.',
-    });
-  }
-  return keyNames(rule).filter(isAgeName);
 }

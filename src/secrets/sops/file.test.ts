@@ -224,9 +224,9 @@ describe('keys', () => {
   test('adding a recipient leaves the values untouched', async () => {
     const encrypted = await encryptSops(SAMPLE, { recipients: [alice.recipient] }, context);
 
-    const changed = await changeRecipients(
+    const { text: changed } = await changeRecipients(
       await openSops(encrypted, 'k', alice.identities),
-      [alice.recipient, bob.recipient],
+      { recipients: [alice.recipient, bob.recipient] },
       context,
     );
 

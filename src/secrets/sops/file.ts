@@ -1,5 +1,5 @@
 /**
- * Encrypts, decrypts and edits SOPS files with age recipients. Edits keep comments, order and formatting. Tested against the real
+ * Encrypts, decrypts and edits SOPS files. Edits keep comments, order and formatting. Tested against the real
  * `sops` in test/real.
  */
 import { createHash, timingSafeEqual } from 'node:crypto';
@@ -8,24 +8,19 @@ import { shellWord } from '../../base/shell-word.ts';
 import type { Random } from '../../base/system.ts';
 import type { Identities } from '../identities.ts';
 import { decryptText, encryptText, isEncryptedText, additionalDataFor, type Decrypted } from './cipher.ts';
-import { unwrapKey, wrapKey } from './data-key.ts';
+import { ageKeysInstead, needsSops, newDataKey, recipientsOf, unwrapKey, type KeyContext } from './data-key.ts';
 import { readSopsDocument, type Comment, type Leaf, type SopsDocument } from './document.ts';
-import { readMetadata, renderMetadata, SOPS_VERSION, type SopsMetadata } from './metadata.ts';
+import type { SopsEncryption } from './key-rule.ts';
+import { readMetadata, renderMetadata, SOPS_VERSION, type SopsKeys, type SopsMetadata } from './metadata.ts';
 import { DEFAULT_RULE, ruleMatcher, type EncryptionRule } from './rules.ts';
 import { applySplices, plainScalar, type Splice } from './splice.ts';
 import { macBytes, resolvePlain, type SopsValue } from './value.ts';
 
-export interface SopsEncryption {
-  readonly recipients: readonly string[];
-  readonly rule?: EncryptionRule;
-  readonly macOnlyEncrypted?: boolean;
-}
+export { isSopsText } from './metadata.ts';
+export type { SopsEncryption } from './key-rule.ts';
 
-export interface SopsContext {
-  /** The file name shown in messages. */
-  readonly file: string;
+export interface SopsContext extends KeyContext {
   readonly now: Date;
-  readonly random: Random;
 }
 
 /** A decrypted file, with its data key. Its MAC has been verified. */
@@ -45,11 +40,6 @@ export interface OpenedLeaf {
   readonly isEncrypted: boolean;
 }
 
-/** True if the text has the format of SOPS. Only `readableSecrets` says whether its secrets are encrypted. */
-export function isSopsText(text: string): boolean {
-  return /^(?:sops:|\s*"sops"\s*:)/m.test(text) && /ENC\[AES256_GCM,|lastmodified/.test(text);
-}
-
 export async function encryptSops(text: string, encryption: SopsEncryption, context: SopsContext): Promise<string> {
   const document = readSopsDocument(text, context.file);
   if (document.metadata !== undefined) {
@@ -64,10 +54,13 @@ export async function encryptSops(text: string, encryption: SopsEncryption, cont
   }
   const rule = encryption.rule ?? DEFAULT_RULE;
   const isEncrypted = requireMatcher(rule, context.file);
-  const dataKey = context.random.bytes(32);
+  const { dataKey, keys } = await newDataKey(encryption, context).catch(async (reason: unknown) => {
+    // The rule's age keys need no program. The caller compares the file with its rule, and names the keys that it lacks.
+    const recipients = await ageKeysInstead(encryption, reason);
+    return newDataKey({ recipients }, context);
+  });
   const metadata: SopsMetadata = {
-    age: await wrapKey(dataKey, encryption.recipients),
-    otherKeys: [],
+    keys,
     rule,
     macOnlyEncrypted: encryption.macOnlyEncrypted === true,
     ...encryptMac(
@@ -80,7 +73,13 @@ export async function encryptSops(text: string, encryption: SopsEncryption, cont
     ),
     version: SOPS_VERSION,
   };
-  return encryptValues(document, isEncrypted, dataKey, context) + renderMetadata(metadata);
+  return readBack(encryptValues(document, isEncrypted, dataKey, context) + renderMetadata(metadata), keys, context);
+}
+
+/** Returns the new text of a file once it has opened, if its keys are those of `sops`. The user may not hold any of its plain age keys. */
+export async function readBack(text: string, keys: SopsKeys, { file, identities }: KeyContext): Promise<string> {
+  if (identities !== undefined && (await needsSops(recipientsOf(keys)))) await openSops(text, file, await identities());
+  return text;
 }
 
 /** The text of a plain document with its values and comments encrypted. It ends in a newline, and has no sops block. */
@@ -123,7 +122,7 @@ async function openDocuments(
     if (document.metadata === undefined)
       throw new IchorError('invalid-input', `${file} is not encrypted with SOPS: it has no sops block`);
     const metadata = readMetadata(document.metadata.value, file);
-    key ??= { metadata, dataKey: await unwrapKey(metadata, file, identities) };
+    key ??= { metadata, dataKey: await unwrapKey(metadata.keys, file, identities) };
     const { dataKey } = key;
     const isEncrypted = ruleMatcher(metadata.rule) ?? (() => undefined);
     const values = document.leaves.map((leaf) => openLeaf(leaf, isEncrypted(leaf.path), dataKey, file));

@@ -5,7 +5,7 @@
 import { isMap } from 'yaml';
 import { fieldsOf, isRecord, listField } from '../../base/record.ts';
 import { readYamlDocuments } from '../../base/yaml-text.ts';
-import { isSopsText } from './file.ts';
+import { isSopsText } from './metadata.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
 

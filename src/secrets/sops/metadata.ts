@@ -2,6 +2,7 @@
  * A file's `sops:` block: recipients, encryption rule and MAC. It is written in the order and format of sops 3.13 (stores/stores.go), so that
  * a later edit with sops gives a minimal diff.
  */
+import { stringify } from 'yaml';
 import { isRecord } from '../../base/record.ts';
 import { IchorError } from '../../base/errors.ts';
 import { ruleOf, type EncryptionRule } from './rules.ts';
@@ -21,12 +22,19 @@ export interface KeyGroups {
   readonly threshold: number;
 }
 
-export interface SopsMetadata {
+/** The data key, wrapped for each recipient. */
+export interface SopsKeys {
   /** The age entries of all key groups. */
   readonly age: readonly AgeEntry[];
   readonly keyGroups?: KeyGroups;
   /** Names of key kinds other than age that can open the file as well (`pgp`, `kms` …). */
   readonly otherKeys: readonly string[];
+  /** All of that, as the block has it. */
+  readonly fields: Readonly<Record<string, unknown>>;
+}
+
+export interface SopsMetadata {
+  readonly keys: SopsKeys;
   readonly rule: EncryptionRule;
   readonly macOnlyEncrypted: boolean;
   readonly lastModified: string;
@@ -36,17 +44,16 @@ export interface SopsMetadata {
 
 const OTHER_KEYS = ['pgp', 'kms', 'gcp_kms', 'hckms', 'azure_kv', 'hc_vault'] as const;
 
+/** True if the text has the format of SOPS. Only `readableSecrets` says whether its secrets are encrypted. */
+export function isSopsText(text: string): boolean {
+  return /^(?:sops:|\s*"sops"\s*:)/m.test(text) && /ENC\[AES256_GCM,|lastmodified/.test(text);
+}
+
 export function readMetadata(value: Readonly<Record<string, unknown>>, file: string): SopsMetadata {
   const text = (key: string): string => (typeof value[key] === 'string' ? value[key] : '');
   if (text('lastmodified') === '') throw new IchorError('invalid-input', `${file}: the sops block has no lastmodified`);
-  const groups = recordsIn(value['key_groups']);
-  const holders = groups.length > 0 ? groups : [value];
-  const keys = holders.map((holder) => ageEntries(holder['age']));
-  const threshold = Number(value['shamir_threshold']) || groups.length;
   return {
-    age: keys.flat(),
-    ...(groups.length > 0 && { keyGroups: { groups: keys, threshold } }),
-    otherKeys: OTHER_KEYS.filter((key) => holders.some((holder) => recordsIn(holder[key]).length > 0)),
+    keys: readKeys(value),
     rule: ruleOf(value, file),
     macOnlyEncrypted: value['mac_only_encrypted'] === true || value['mac_only_encrypted'] === 'true',
     lastModified: text('lastmodified'),
@@ -55,9 +62,34 @@ export function readMetadata(value: Readonly<Record<string, unknown>>, file: str
   };
 }
 
+export function readKeys(block: Readonly<Record<string, unknown>>): SopsKeys {
+  const groups = recordsIn(block['key_groups']);
+  const holders = groups.length > 0 ? groups : [block];
+  const keys = holders.map((holder) => ageEntries(holder['age']));
+  const threshold = Number(block['shamir_threshold']) || groups.length;
+  const lists = ['age', 'key_groups', ...OTHER_KEYS].filter((name) => recordsIn(block[name]).length > 0);
+  return {
+    age: keys.flat(),
+    ...(groups.length > 0 && { keyGroups: { groups: keys, threshold } }),
+    otherKeys: OTHER_KEYS.filter((key) => holders.some((holder) => recordsIn(holder[key]).length > 0)),
+    fields: {
+      ...Object.fromEntries(lists.map((name) => [name, block[name]])),
+      ...(groups.length > 0 && { shamir_threshold: threshold }),
+    },
+  };
+}
+
+export function keysOfAge(age: readonly AgeEntry[]): SopsKeys {
+  return readKeys({ age });
+}
+
 export function renderMetadata(metadata: SopsMetadata): string {
-  const lines = ['sops:', ...(metadata.age.length > 0 ? ['    age:'] : [])];
-  for (const { recipient, enc } of metadata.age.toSorted((a, b) => (a.recipient < b.recipient ? -1 : 1))) {
+  const { age, otherKeys, keyGroups } = metadata.keys;
+  // YAML 1.1 quotes times, which sops must read as text.
+  if (otherKeys.length > 0 || keyGroups !== undefined)
+    return stringify({ sops: blockOf(metadata) }, { indent: 4, lineWidth: 0, sortMapEntries: true, version: '1.1' });
+  const lines = ['sops:', ...(age.length > 0 ? ['    age:'] : [])];
+  for (const { recipient, enc } of age.toSorted((a, b) => (a.recipient < b.recipient ? -1 : 1))) {
     lines.push(
       '        - enc: |',
       ...enc
@@ -80,16 +112,19 @@ export function renderMetadata(metadata: SopsMetadata): string {
 }
 
 /** The member `sops` of a JSON file. */
-export function renderJsonMetadata({ age, rule, lastModified, mac, macOnlyEncrypted, version }: SopsMetadata): string {
-  const block = {
-    age,
+export function renderJsonMetadata(metadata: SopsMetadata): string {
+  return `"sops": ${JSON.stringify(blockOf(metadata), undefined, '\t').replaceAll('\n', '\n\t')}`;
+}
+
+function blockOf({ keys, rule, lastModified, mac, macOnlyEncrypted, version }: SopsMetadata): object {
+  return {
+    ...keys.fields,
     lastmodified: lastModified,
     mac,
     ...(macOnlyEncrypted && { mac_only_encrypted: true }),
     [rule.key]: rule.value,
     version,
   };
-  return `"sops": ${JSON.stringify(block, undefined, '\t').replaceAll('\n', '\n\t')}`;
 }
 
 function ageEntries(value: unknown): readonly AgeEntry[] {

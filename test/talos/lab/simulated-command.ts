@@ -31,6 +31,8 @@ export interface Place {
   readonly looksReal?: boolean;
   /** Stands in for the person at the terminal. */
   readonly prompts?: Prompts | undefined;
+  /** Variables besides HOME. */
+  readonly env?: Readonly<Record<string, string>>;
   onLine(line: string): void;
 }
 
@@ -44,7 +46,7 @@ export function runOnSimulation(args: readonly string[], place: Place): Command 
       if (!isKilled) for (const line of text.replace(/\n$/, '').split('\n')) onLine(line);
     },
   };
-  const { context: silent } = silentContext(folder, { HOME: join(folder, 'home') });
+  const { context: silent } = silentContext(folder, { HOME: join(folder, 'home'), ...place.env });
   const context = {
     ...silent,
     process: { ...silent.process, stdout: stream, stderr: stream },

@@ -27,6 +27,7 @@ import { readNodeConfig } from './from-node.ts';
 import type { GenerateSecretsFlags, ImportSecretsFlags, WriteFlags } from './route.ts';
 import { readAs } from '../../../app/project/other-files.ts';
 import { BUNDLE_KIND } from '../../../spec/other-file.ts';
+import { identitiesOf } from '../../../app/credentials/secrets.ts';
 import { reportAccess } from '../../../app/credentials/file-access.ts';
 
 export async function runGenerateSecrets(this: IchorContext, flags: GenerateSecretsFlags): Promise<void> {
@@ -60,6 +61,7 @@ async function write(context: IchorContext, flags: WriteFlags, content: CreateBu
     path: resolve(context.cwd, to),
     now: wallClock.date(),
     random: context.random,
+    identities: identitiesOf(context, undefined),
     content,
     ...(protection === undefined ? {} : { protection }),
   });

@@ -23,6 +23,7 @@ import {
   reportRecipients,
   sayFindings,
   warnIfDataKeyStays,
+  warnOfDroppedKeys,
 } from '../../../app/credentials/file-access.ts';
 import { searchedHistoryText, searchHistory, shortList } from '../../../app/credentials/history-search.ts';
 import { findRepositoryRoot, realPathOf } from '../../../app/project/repository.ts';
@@ -36,8 +37,9 @@ import { defaultEncryption } from '../../../app/credentials/default-encryption.t
 import { reportRemainingAccess } from '../../../app/credentials/remaining-access.ts';
 
 export async function runEncrypt(this: IchorContext, flags: CipherFlags, file: string): Promise<void> {
-  const options = { ...newFileOptions(this, file, flags), identities: identitiesOf(this) };
-  const { form, recipients, plain, leftReadable = [] } = await encryptFile(options);
+  const options = newFileOptions(this, file, flags);
+  const result = await encryptFile(options);
+  const { form, recipients, plain, leftReadable = [] } = result;
   say(
     this,
     `${file}: encrypted (${form}) for ${recipients.join(', ')}. Unencrypted copies in Git or in backups remain, so rotate any secret that was ever committed.`,
@@ -46,8 +48,8 @@ export async function runEncrypt(this: IchorContext, flags: CipherFlags, file: s
     say(this, `The rule in .sops.yaml leaves these values readable: ${shortList(leftReadable)}.`);
   if (form === 'sops') reportComments(this, file);
   if (plain !== undefined) await reportLeaks(this, file, plain);
-  await reportAccess(this, file, recipients);
-  await warnIfDataKeyStays(this, file);
+  await options.report(recipients);
+  warnIfDataKeyStays(this, file, result);
 }
 
 function reportComments(context: IchorContext, file: string): void {
@@ -86,10 +88,7 @@ export async function runDecrypt(this: IchorContext, flags: { readonly to?: stri
 }
 
 export async function runRotate(this: IchorContext, flags: CipherFlags, file: string): Promise<void> {
-  const { recipients, removed } = await rotateFile({
-    ...optionsOf(this, file, flags),
-    identities: identitiesOf(this),
-  });
+  const { recipients, removed } = await rotateFile(optionsOf(this, file, flags));
   say(
     this,
     `${file}: encrypted again for ${recipients.join(', ')}. Its secrets are the same; after a leak, \`ichor rotate all\` replaces those of the cluster.`,
@@ -99,7 +98,7 @@ export async function runRotate(this: IchorContext, flags: CipherFlags, file: st
 }
 
 export async function runRecipients(this: IchorContext, flags: CipherFlags, file: string): Promise<void> {
-  const change = await updateRecipients({ ...optionsOf(this, file, flags), identities: identitiesOf(this) });
+  const change = await updateRecipients(optionsOf(this, file, flags));
   if (change === undefined) {
     const keyed = await readFileKeys(this, file);
     const differs = keyed !== undefined && (await recipientFindings(this.cwd, [keyed])).length > 0;
@@ -107,7 +106,8 @@ export async function runRecipients(this: IchorContext, flags: CipherFlags, file
     await reportRecipients(this, file);
     return;
   }
-  const hasNewKey = change.removed.length > 0 && !(await warnIfDataKeyStays(this, file));
+  warnIfDataKeyStays(this, file, change);
+  const hasNewKey = change.removed.length > 0 && change.whyKeyStays === undefined;
   say(this, `${file}: recipients changed${hasNewKey ? ', with a new data key' : ''}.`);
   await reportAccess(this, file);
   await reportRemainingAccess(this, file, change.removed);
@@ -121,23 +121,32 @@ export async function runSet(this: IchorContext, _flags: object, file: string, k
     });
   refuseLarger(MAX_SECRET_BYTES, value, `the value of ${key}`);
   const recipientHint = 'Write a .sops.yaml, or run this in the folder of a cluster.yaml whose bundle is encrypted.';
-  const options = { ...newFileOptions(this, file, {}), recipientHint, identities: identitiesOf(this) };
+  const options = { ...newFileOptions(this, file, {}), recipientHint };
   const recipients = await createFileWithValue(options, key.split('.'), value);
   if (recipients !== undefined) {
     say(this, `${file}: created with ${key}, encrypted for ${recipients.join(', ')}.`);
-    await reportAccess(this, file, recipients);
+    await options.report(recipients);
   } else {
-    await setFileValue(options, key.split('.'), value);
+    const change = await setFileValue(options, key.split('.'), value);
     say(this, `${file}: ${key} set.`);
     await reportRecipients(this, file);
-    await warnIfDataKeyStays(this, file);
+    warnIfDataKeyStays(this, file, change);
   }
   const { warnOfStoredValue } = await import('../../../app/credentials/stored-value.ts');
   await warnOfStoredValue(this, file, key, value);
 }
 
 function newFileOptions(context: IchorContext, file: string, flags: CipherFlags) {
-  return { ...optionsOf(context, file, flags), fallback: () => defaultEncryption(context, file, flags.age) };
+  let model: string | undefined;
+  return {
+    ...optionsOf(context, file, flags),
+    fallback: () => defaultEncryption(context, file, flags.age, (bundle) => void (model = bundle)),
+    /** Call it once the file is written. */
+    async report(recipients: readonly string[]): Promise<void> {
+      if (model !== undefined) await warnOfDroppedKeys(context, file, await readFileKeys(context, model));
+      await reportAccess(context, file, recipients);
+    },
+  };
 }
 
 function optionsOf(context: IchorContext, file: string, flags: CipherFlags) {
@@ -145,6 +154,7 @@ function optionsOf(context: IchorContext, file: string, flags: CipherFlags) {
     path: resolve(context.cwd, file),
     now: wallClock.date(),
     random: context.random,
+    identities: identitiesOf(context),
     ...(flags.age === undefined ? {} : { recipients: flags.age }),
   };
 }

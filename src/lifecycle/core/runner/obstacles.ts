@@ -1,5 +1,8 @@
 /** Asks each step of a plan what would make it refuse, so that the run says so before its first change. */
 import { IchorError } from '../../../base/errors.ts';
+import { optional } from '../../../base/record.ts';
+import { byRule } from '../../../reference/rules/rules.ts';
+import { saveEtcd } from '../precautions/save-etcd.ts';
 import type { Observation } from '../../../observe/facts/observation.ts';
 import type { Finding } from '../../../spec/finding.ts';
 import type { Plan } from '../plan/plan.ts';
@@ -16,6 +19,16 @@ export async function withObstacles(
   const steps = [...plan.steps, ...(plan.held ?? []).map(({ step }) => step)];
   const context = { ...tools, observation, steps, signal };
   return withStops(plan, (await Promise.all(steps.map((step) => obstacleFindings(step, context)))).flat());
+}
+
+/** A plan that takes a backup is refused if none can be written. Any other plan with steps warns, since the next upgrade will need one. */
+export async function withBackupObstacle({ snapshots }: StepTools, plan: Plan): Promise<Plan> {
+  const obstacle = plan.steps.length === 0 ? undefined : await snapshots.obstacle?.();
+  if (obstacle === undefined) return plan;
+  const { message, hint } = obstacle;
+  const stops = saveEtcd.among(plan.steps).flatMap(({ id, args }) => (args.into === undefined ? id : []));
+  if (stops.length > 0) return withStops(plan, [{ ...wouldBeRefused(obstacle), stops }]);
+  return { ...plan, findings: [...plan.findings, { ...byRule('no-backup-key'), message, ...optional('hint', hint) }] };
 }
 
 async function obstacleFindings(step: Step, context: ObstacleContext): Promise<readonly Finding[]> {

@@ -39,7 +39,7 @@ import type { Operation, Reading, RunDeps } from './operation.ts';
 import { withConsequences } from '../plan/consequences.ts';
 import { emptiedIfRefused, withViolations, wouldBeRefused } from '../plan/refusal.ts';
 import { withMountUse } from './mount-guard.ts';
-import { withObstacles } from './obstacles.ts';
+import { withBackupObstacle, withObstacles } from './obstacles.ts';
 import { VERSION_CONTROLLERS } from '../../../kubernetes/version-owners.ts';
 import { withWaitFindings } from './wait-findings.ts';
 
@@ -77,7 +77,9 @@ export async function readOperation<Facts>(
   const whole = withConsequences(withPendingVolumes(guarded, input, canStop), input, { canStop });
   const allowed = operation.isUnattended ? unattendedSubplan(whole, input) : whole;
   const asked = mayRefuse ? await withObstacles(deps.tools, { plan: allowed, observation }, signal) : allowed;
-  const complete = withConsents(withPrecautions(asked, input, probes, canStop), input, deps.consents);
+  const careful = withPrecautions(asked, input, probes, canStop);
+  const saving = isForDrift ? careful : await withBackupObstacle(deps.tools, careful);
+  const complete = withConsents(saving, input, deps.consents);
   const drafted = mayRefuse ? withoutRefusedWork(complete, input) : complete;
   const findings = [...drafted.findings, ...((await operation.readFindings?.(deps, drafted, signal, input)) ?? [])];
   if (!isForDrift) findings.push(...((await operation.checkFiles?.(deps, drafted, signal)) ?? []));
