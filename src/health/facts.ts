@@ -1,5 +1,6 @@
 /** Facts that several rules derive from the evidence. */
 import { binarySize } from '../base/byte-size.ts';
+import { majorityOf } from '../base/majority.ts';
 import type { EtcdMember } from '../observe/facts/observation.ts';
 import { METHOD_TITLES, powerStateOf, type PowerState } from '../providers/power/port.ts';
 import type { EtcdAlarmName } from '../talos-api/etcd-alarms.ts';
@@ -119,7 +120,7 @@ export function quorumNote({ name }: NodeEvidence, evidence: Evidence): string {
   const healthy = evidence.nodes.filter(
     ({ facts: { etcd } }) => etcd?.kind === 'member' && etcd.healthy && !etcd.self.learner,
   );
-  const spare = healthy.length - (Math.floor(voters.length / 2) + 1);
+  const spare = healthy.length - majorityOf(voters.length);
   // A member has listed the voters, so etcd has quorum even if this computer reaches too few of them.
   return spare === 0 ? ' etcd cannot lose another member.' : '';
 }

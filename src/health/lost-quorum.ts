@@ -1,4 +1,5 @@
 /** Judges whether etcd has lost its quorum, and words the line with which every view then begins. */
+import { majorityOf } from '../base/majority.ts';
 import { counted } from '../base/plural.ts';
 import { canElectLeader } from '../observe/symptoms/quorum.ts';
 import type { Evidence } from './evidence.ts';
@@ -18,14 +19,14 @@ export function lostQuorum(evidence: Evidence): LostQuorum | undefined {
   const planes = controlPlaneEvidence(evidence);
   const running = planes.filter(({ facts }) => facts.etcd?.service === 'Running');
   // The members that were too slow to answer may have a leader.
-  if (running.filter((node) => !lacksLeader(node)).length > planes.length / 2) return undefined;
+  if (running.filter((node) => !lacksLeader(node)).length >= majorityOf(planes.length)) return undefined;
   // A member that starts without a quorum, as after a power cut, answers no client at all.
   const silent = isMajorityAway(evidence) && evidence.kubernetes === undefined ? running : [];
   const lines = planes
     .filter((node) => lacksLeader(node) || silent.includes(node))
     .map((node) => `${node.name}: its member ${lacksLeader(node) ? 'has no leader' : 'does not answer'}`);
   if (lines.length === 0) return undefined;
-  const missing = Math.floor(planes.length / 2) + 1 - running.length;
+  const missing = majorityOf(planes.length) - running.length;
   const noun = planes.every(isUp) ? 'more member' : 'more control plane';
   return {
     message: `etcd has no quorum${missing > 0 ? `: ${counted(missing, noun)} must return` : ''}`,
@@ -38,7 +39,7 @@ export function lostQuorum(evidence: Evidence): LostQuorum | undefined {
 export function isMajorityAway(evidence: Evidence): boolean {
   const planes = controlPlaneEvidence(evidence);
   const away = planes.filter(({ reached }) => reached.kind === 'unreachable');
-  return away.length >= planes.length / 2 && quorumHolders(evidence).length === 0;
+  return planes.length - away.length < majorityOf(planes.length) && quorumHolders(evidence).length === 0;
 }
 
 type Reported = Readonly<Record<'rule' | 'message', string>>;

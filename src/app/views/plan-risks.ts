@@ -1,5 +1,6 @@
 /** Summarises a plan's risks: erased data, irreversible changes and downtime, with the consents and gates that guard them. */
 import { roughDuration } from '../../base/duration.ts';
+import { majorityOf } from '../../base/majority.ts';
 import { groupBy } from '../../base/node-names.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import {
@@ -244,7 +245,7 @@ function apiText(
     const { startsEtcd, leavesCluster } = traitsOf(step);
     return startsEtcd === undefined && leavesCluster !== true && typeof outcomeOf(step).unavailable !== 'string';
   });
-  const hasSpare = voters.filter(({ healthy }) => healthy).length - 1 > size / 2;
+  const hasSpare = voters.filter(({ healthy }) => healthy).length > majorityOf(size);
   return isRoutine && hasSpare && !hasGaps ? 'The Kubernetes API stays available' : undefined;
 }
 

@@ -2,6 +2,7 @@
  * All control planes know the same etcd members, all of them voters, and the members are exactly the control planes. Talos checks
  * this in two steps ("etcd members to be consistent", "… to be control plane nodes").
  */
+import { majorityOf } from '../../base/majority.ts';
 import { counted } from '../../base/plural.ts';
 import { ETCD_ANSWER_MS } from '../../observe/symptoms/etcd.ts';
 import { hostOfUrl } from '../../spec/ip.ts';
@@ -31,7 +32,7 @@ async function check(input: HealthInput): Promise<Verdict> {
   const planes = controlPlaneNodes(input);
   const nodes = planes.filter(({ kind }) => kind === 'open');
   // Members cannot be listed without quorum.
-  if (nodes.length <= planes.length / 2) return notChecked(TALOS_API_CONDITION_TITLE);
+  if (nodes.length < majorityOf(planes.length)) return notChecked(TALOS_API_CONDITION_TITLE);
   const answers = await askEach(input, nodes, (node) => membersOn(node, input.signal));
   const lists: (readonly EtcdMember[])[] = [];
   for (const answer of answers) {

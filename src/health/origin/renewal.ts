@@ -1,4 +1,5 @@
 /** Words the ways to renew a failing service, from the mildest to the one that erases, each with its cost on this cluster. */
+import { majorityOf } from '../../base/majority.ts';
 import type { Evidence, NodeEvidence } from '../evidence.ts';
 import { membersOf } from '../facts.ts';
 import { isNewer } from '../newer-versions.ts';
@@ -52,7 +53,7 @@ function standingOf(node: NodeEvidence, evidence: Evidence): Standing {
   const others = planes.filter(
     ({ name, facts: { etcd } }) => name !== node.name && etcd?.kind === 'member' && etcd.healthy && !etcd.self.learner,
   );
-  return others.length > voters.length / 2 ? 'spare' : 'needed';
+  return others.length >= majorityOf(voters.length) ? 'spare' : 'needed';
 }
 
 /** containerd and the extensions are part of Talos' own image. */

@@ -1,4 +1,5 @@
 /** Reports etcd problems that the user must resolve: one kept control plane among wiped ones, lost quorum, two separate clusters, and alarms. */
+import { majorityOf } from '../../base/majority.ts';
 import { counted, plural } from '../../base/plural.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { etcdAlarms, hasLostLeader } from '../../observe/facts/node-state.ts';
@@ -40,7 +41,8 @@ function memberFindings(cluster: Cluster, observation: Observation): readonly Fi
       ? silent.filter(({ seen }) => hasStopped(seen)).map(removedMemberFinding)
       : [];
   // No advice is needed if a majority has its data and is still starting.
-  if (empty.length * 2 >= planes.length) return silent.map((plane) => loneSurvivorFinding(cluster, plane, empty));
+  if (planes.length - empty.length < majorityOf(planes.length))
+    return silent.map((plane) => loneSurvivorFinding(cluster, plane, empty));
   const running = silent.filter(({ seen }) => valueOf(seen.facts.etcd)?.service === 'Running');
   const hint = lostQuorumHint(running.length, planes.length);
   return silent.filter(({ seen }) => hasLostLeader(seen)).map((plane) => leaderlessFinding(plane, hint));

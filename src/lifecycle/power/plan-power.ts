@@ -1,5 +1,6 @@
 /** Plans the reboots, rollbacks and shutdowns that a user requests, as opposed to changes from the file. */
 import { IchorError } from '../../base/errors.ts';
+import { majorityOf } from '../../base/majority.ts';
 import { plural } from '../../base/plural.ts';
 import { isContainer } from '../../catalog/platforms.ts';
 import { isHolderOf } from '../../observe/facts/holder.ts';
@@ -249,7 +250,7 @@ function addShutdown(
 /** Explains how to restart the cluster after a full shutdown, and what recovers automatically. */
 export function restartInstructions(cluster: Cluster): string {
   const planes = controlPlanes(cluster);
-  const needed = Math.floor(planes.length / 2) + 1;
+  const needed = majorityOf(planes.length);
   const virtual = cluster.nodes.filter(({ proxmox }) => proxmox?.api !== undefined);
   const power =
     virtual.length === cluster.nodes.length

@@ -1,5 +1,6 @@
 /** Plans the reset of one node: what it means for the node, for etcd and for the cluster. */
 import { IchorError } from '../../base/errors.ts';
+import { majorityOf } from '../../base/majority.ts';
 import { plural } from '../../base/plural.ts';
 import { isContainer } from '../../catalog/platforms.ts';
 import { isAtLeastMinor } from '../../catalog/version.ts';
@@ -189,7 +190,7 @@ function refuseStuckMember(draft: Draft, seen: NodeObservation, isForGood: boole
     });
   const planes = controlPlanes(input.cluster);
   const up = input.observation.nodes.filter((other) => other.node !== seen.node && isVoter(other)).length;
-  const needed = Math.floor((voters - 1) / 2) + 1;
+  const needed = majorityOf(voters - 1);
   if (up >= needed) return;
   const away = [
     ...planes.map(({ name }) => name),

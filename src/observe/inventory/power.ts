@@ -1,5 +1,6 @@
 /** Power evidence from a BMC, plug or hypervisor: whether a node's machine is on, and whether the device controls the right machine. */
 import { IchorError } from '../../base/errors.ts';
+import { majorityOf } from '../../base/majority.ts';
 import { whyMacIsShared, whySerialIsShared, whyUuidIsShared } from '../../catalog/shared-identity.ts';
 import {
   METHOD_TITLES,
@@ -75,7 +76,7 @@ export function isAnswering({ reached }: NodeObservation): boolean {
 export function whyQuorumMayNeed(seen: NodeObservation, observation: Observation): string | undefined {
   if (seen.reached.kind !== 'unreachable' || reportedPower(seen) === 'off') return undefined;
   const { size, voters } = etcdOf(observation);
-  const [healthy, needed] = [voters.filter((voter) => voter.healthy).length, Math.floor(size / 2) + 1];
+  const [healthy, needed] = [voters.filter((voter) => voter.healthy).length, majorityOf(size)];
   if (healthy === 0 || healthy >= needed) return undefined;
   return `etcd works, but only ${healthy} of the ${needed} members that it needs answer: ${seen.node} may still be needed for quorum`;
 }

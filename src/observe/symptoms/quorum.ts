@@ -1,4 +1,5 @@
 /** Tells a member that is cut off from a lost quorum. Both look the same to that member, so the other control planes decide. */
+import { majorityOf } from '../../base/majority.ts';
 import { plural } from '../../base/plural.ts';
 import type { CallOptions, TalosNodeSession } from '../../talos-api/port.ts';
 import { readEtcdStatus } from './etcd.ts';
@@ -40,7 +41,7 @@ export function explainMissingLeader(views: readonly MemberView[]): Pick<NodePro
   const led = nodesIn('has-leader');
   if (nodesIn('no-leader').length === 0) return undefined;
   if (led.length > 0) return { message: `its etcd member is cut off; ${quorumText(led)}`, hint: PEER_CHECK_HINT };
-  if (nodesIn('unknown').length > views.length / 2) return undefined;
+  if (nodesIn('unknown').length >= majorityOf(views.length)) return undefined;
   return {
     message: 'etcd has lost quorum, so Kubernetes does not work',
     hint: lostQuorumHint(views.length - nodesIn('absent').length, views.length),
@@ -53,7 +54,7 @@ export function lostQuorumHint(runningMembers: number, controlPlanes: number): s
 
 export function canElectLeader(runningMembers: number, controlPlanes: number): boolean {
   // A lone member without a leader has peers that the cluster file does not list.
-  return runningMembers > 1 && runningMembers > controlPlanes / 2;
+  return runningMembers > 1 && runningMembers >= majorityOf(controlPlanes);
 }
 
 /** `nodes` are the voters that have a leader. */

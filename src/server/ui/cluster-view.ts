@@ -9,6 +9,7 @@ import { goodBackups } from '../../backup/names.ts';
 import { nodeNames } from '../../base/node-names.ts';
 import { counted } from '../../base/plural.ts';
 import { syncRows, unsyncedIn } from '../../app/views/gitops.ts';
+import { majorityOf } from '../../base/majority.ts';
 import type { Condition } from '../../health/condition.ts';
 import { restatedChecks, type Cause, type Fault } from '../../health/diagnose.ts';
 import { wantedRecipes } from '../../lifecycle/add-ons/index.ts';
@@ -265,7 +266,7 @@ function etcdView({ inventory: { etcd }, observation }: PollResult): ClusterView
       ? { word: 'not seen', tone: 'idle', detail: 'no node reports a member' }
       : { word: 'no answer', tone: 'bad', detail: etcd.existenceEvidence };
   const healthy = etcd.voters.filter((voter) => voter.healthy).length;
-  const spare = healthy - (Math.floor(etcd.size / 2) + 1);
+  const spare = healthy - majorityOf(etcd.size);
   const alarms = etcdAlarms(observation);
   const word = `${healthy} of ${etcd.size} healthy`;
   if (spare < 0) return { word, tone: 'bad', detail: 'no quorum' };

@@ -1,4 +1,5 @@
 /** Checks the number of control planes, the rollout limits, and that each machine is identifiable. */
+import { majorityOf } from '../../base/majority.ts';
 import { isContainer } from '../../catalog/platforms.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../finding.ts';
@@ -67,7 +68,7 @@ function checkCount(cluster: LintedCluster): readonly Finding[] {
     ];
   }
   if (count % 2 === 1) return [];
-  const message = `${count} control planes: etcd can lose ${Math.floor((count - 1) / 2)} of them, the same as with ${count - 1}`;
+  const message = `${count} control planes: etcd can lose ${count - majorityOf(count)} of them, the same as with ${count - 1}`;
   return [
     findingAt(cluster, { ...byRule('even-control-planes'), message, hint: `Use ${count - 1} or ${count + 1}.` }, [
       'nodes',

@@ -1,4 +1,5 @@
 /** Checks Proxmox VMs for missing settings that are needed to create them, and for hardware on which Talos runs poorly. */
+import { majorityOf } from '../../base/majority.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../finding.ts';
 import { metaNetworkText } from '../first-boot-network.ts';
@@ -36,7 +37,7 @@ export function describeQuorumRiskHost(
   if (planes.length < 3 || hosts.length < 3) return undefined;
   const namesOn = (host: string): readonly string[] =>
     planes.flatMap((node) => (hostOf(node) === host ? node.name : []));
-  const host = hosts.find((one) => namesOn(one).length * 2 >= planes.length);
+  const host = hosts.find((one) => planes.length - namesOn(one).length < majorityOf(planes.length));
   return (
     host &&
     `the control planes ${namesOn(host).join(', ')} are all on ${host}: etcd loses its quorum when that host is down`

@@ -1,4 +1,5 @@
 /** Rules that no plan may ever break. They are checked for the whole plan, and again before each action against a fresh observation. */
+import { majorityOf } from '../../../base/majority.ts';
 import { plural } from '../../../base/plural.ts';
 import { isNotReady, registeredNode } from '../../../observe/facts/kubernetes-nodes.ts';
 import type { Fleet } from '../../../observe/facts/machine-spec.ts';
@@ -251,7 +252,7 @@ export function quorumLossWithout(
   // A member that leaves shrinks the cluster; a member that is merely down does not.
   const total = leavesEtcd ? known - 1 : known;
   const left = present.filter((voter) => voter.healthy && !down.has(voter.node)).length;
-  const needed = Math.floor(total / 2) + 1;
+  const needed = majorityOf(total);
   if (left >= needed) return undefined;
   return {
     invariant: 'quorum',
