@@ -8,10 +8,10 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { IchorError, messageOf } from '../../base/errors.ts';
+import { runGit, runProgram } from '../../base/git.ts';
 import { optional } from '../../base/record.ts';
 import { timeoutSignal, wallClock } from '../../base/system.ts';
 import { decodeText, readFileBytes } from '../../base/text-file.ts';
-import { visibleText } from '../../base/visible-text.ts';
 import { pathIn, type GitFiles, type UndecodedFile } from './held-chart.ts';
 import { retryDownload } from '../../base/network-policy.ts';
 
@@ -111,7 +111,7 @@ export async function fetchRepository(options: GitFetchOptions, signal: AbortSig
     };
     const limit = timeoutSignal(FETCH_TIMEOUT_MS, signal);
     const tree = join(folder, 'tree');
-    const git = (...args: readonly string[]): Promise<string> => run('git', args, { env, signal: limit });
+    const git = (...args: readonly string[]): Promise<string> => runGit(args, { env, signal: limit });
     await git('init', '--quiet', tree);
     const fetch = ['fetch', '--quiet', '--depth', '1', '--no-tags', '--', options.repo, options.revision];
     await retryDownload(() => git('-C', tree, ...fetch), { clock: wallClock, signal: limit });
@@ -188,53 +188,6 @@ async function sshSettings(
     agent.once('exit', () => reject(new Error('ssh-agent exited right after it started')));
   });
   const own = { SSH_AUTH_SOCK: socket };
-  await run('ssh-add', ['-q', '-'], { env: { ...env, ...own }, signal, input: `${sshKey.trimEnd()}\n` });
+  await runProgram('ssh-add', ['-q', '-'], { env: { ...env, ...own }, signal, input: `${sshKey.trimEnd()}\n` });
   return { ...command, ...own };
-}
-
-interface ProcessOptions {
-  readonly env: Readonly<Record<string, string | undefined>>;
-  readonly signal: AbortSignal;
-  readonly input?: string;
-}
-
-/** Resolves with the program's output, or rejects with its last error message. */
-export function run(
-  program: string,
-  args: readonly string[],
-  { env, signal, input = '' }: ProcessOptions,
-): Promise<string> {
-  return new Promise((resolve, reject) => {
-    // `extractGitError` reads Git's English messages.
-    const child = spawn(program, args, { env: { ...env, LANGUAGE: 'en' }, signal, stdio: ['pipe', 'pipe', 'pipe'] });
-    let [out, stderrOutput] = ['', ''];
-    child.stdout.on('data', (chunk: Buffer) => (out += chunk.toString()));
-    child.stderr.on('data', (chunk: Buffer) => (stderrOutput = (stderrOutput + chunk.toString()).slice(-1_000)));
-    // If the program exits without reading its input, stderr has the reason.
-    child.stdin.on('error', () => undefined);
-    child.stdin.end(input);
-    child.on('error', (reason) => {
-      const isMissing = 'code' in reason && reason.code === 'ENOENT';
-      if (isMissing) reject(new Error(`there is no \`${program}\` on the PATH`));
-      else reject(signal.reason instanceof Error ? new Error('it timed out after a minute') : reason);
-    });
-    child.on('close', (code) =>
-      code === 0 ? resolve(out) : reject(new Error(extractGitError(stderrOutput) || `exit code ${code}`)),
-    );
-  });
-}
-
-/** Returns Git's last `fatal: …` line. Over SSH that line is always the same, so the preceding lines from ssh or the server are used. */
-function extractGitError(text: string): string {
-  // Servers frame their message with lines of `remote: ====`.
-  const lines = text
-    .split('\n')
-    .map((line) => line.trim())
-    .filter((line) => !/^(?:remote:)?[\s=]*$/.test(line));
-  const general = lines.findIndex((line) => line.startsWith('fatal: Could not read from remote repository'));
-  if (general > 0) return visibleText(lines.slice(0, general).slice(-2).join(' '));
-  const last = lines.findLast((line) => /^(?:fatal|error):/.test(line)) ?? lines.at(-1) ?? '';
-  // Only the server's own line tells whether a 403 is about the login.
-  const said = last.endsWith('error: 403') ? lines.find((line) => line.startsWith('remote:')) : undefined;
-  return visibleText(said === undefined ? last : `${last} (${said})`);
 }

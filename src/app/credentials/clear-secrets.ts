@@ -1,7 +1,7 @@
 /** Finds a falsely encrypted bundle, unexpected recipients, and Secrets of the chain that Git would commit in the clear. It decrypts nothing. */
 import { basename, dirname, join, resolve, sep } from 'node:path';
-import { run } from '../../addons/git/repository.ts';
 import { messageOf } from '../../base/errors.ts';
+import { runGit } from '../../base/git.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import { markAccepted } from '../../spec/accept.ts';
@@ -20,17 +20,7 @@ import { encryptableFilesOf } from '../../spec/secret-sources.ts';
 type GitHost = Pick<Host, 'cwd' | 'env' | 'signal'>;
 
 /** Lists a file if it is tracked, or if `git add` would take it. */
-const LIST_FILE = [
-  '--literal-pathspecs',
-  '-c',
-  'core.fsmonitor=false',
-  'ls-files',
-  '-z',
-  '--cached',
-  '--others',
-  '--exclude-standard',
-  '--',
-];
+const LIST_FILE = ['--literal-pathspecs', 'ls-files', '-z', '--cached', '--others', '--exclude-standard', '--'];
 
 export async function clearSecretFindings(host: GitHost, cluster: Cluster): Promise<readonly Finding[]> {
   const encrypted = sopsFilesAmong(host.cwd, [...encryptableFilesOf(cluster), ...(await manifestsOf(host, cluster))]);
@@ -83,7 +73,7 @@ async function whyExposed({ env: given, signal }: GitHost, path: string): Promis
   // A hook sets these for the top of its own repository.
   const env = { ...given, GIT_DIR: undefined, GIT_WORK_TREE: undefined, GIT_INDEX_FILE: undefined };
   try {
-    const listed = await run('git', ['-C', folder, ...LIST_FILE, basename(path)], { env, signal });
+    const listed = await runGit(['-C', folder, ...LIST_FILE, basename(path)], { env, signal });
     return listed === '' ? undefined : 'Git does not ignore it';
   } catch (reason) {
     signal.throwIfAborted();

@@ -1,8 +1,7 @@
 /** Reads the files of the next commit from Git's index, not the working tree. It covers the whole repository from any of its folders. */
-import { execFile } from 'node:child_process';
 import { relative, resolve } from 'node:path';
-import { promisify } from 'node:util';
 import { IchorError, messageOf } from '../../base/errors.ts';
+import { runGit } from '../../base/git.ts';
 import { decodeText } from '../../base/text-file.ts';
 import type { TrackedFile } from '../../secrets/plaintext.ts';
 import { readBlobs, type BlobPart, type GitPlace } from '../project/git-blobs.ts';
@@ -64,7 +63,7 @@ function textOfBlob(bytes: Buffer): string | undefined {
 
 async function git({ cwd, env, signal }: GitPlace, ...args: readonly string[]): Promise<string> {
   try {
-    return (await promisify(execFile)('git', args, { cwd, env, signal, maxBuffer: MAX_BYTES })).stdout;
+    return await runGit(['-C', cwd, ...args], { env, signal });
   } catch (reason) {
     throw new IchorError('failed', `git ${args.join(' ')} failed: ${messageOf(reason)}`, {
       hint: 'Run this inside a Git work tree.',

@@ -1,7 +1,7 @@
 /** The keys with which Flux fetches over SSH: its own, and the server's. */
 import { createPrivateKey, createPublicKey } from 'node:crypto';
-import { run } from '../../addons/git/repository.ts';
 import { IchorError, messageOf } from '../../base/errors.ts';
+import { runProgram } from '../../base/git.ts';
 import { timeoutSignal, type Random } from '../../base/system.ts';
 import type { Host } from '../environment/host.ts';
 import type { RepositoryUrl } from '../../spec/repository-url.ts';
@@ -60,7 +60,7 @@ export async function scanHostKeys({ env, signal }: Host, repository: Repository
     new IchorError('unreachable', `the SSH host keys of ${host} could not be read: ${why}`, {
       hint: 'Nothing was written. Check the URL, pass the keys with --known-hosts FILE, or use the https:// URL.',
     });
-  const text = await run('ssh-keyscan', args, { env, signal: timeoutSignal(SCAN_TIMEOUT_MS, signal) }).catch(
+  const text = await runProgram('ssh-keyscan', args, { env, signal: timeoutSignal(SCAN_TIMEOUT_MS, signal) }).catch(
     (reason: unknown) => {
       signal.throwIfAborted();
       throw unread(messageOf(reason).replace(/^exit code \d+$/, 'it does not answer'));

@@ -6,7 +6,7 @@ import { existsSync } from 'node:fs';
 import { mkdir, readdir, readlink, realpath, rm, writeFile } from 'node:fs/promises';
 import { devNull } from 'node:os';
 import { isAbsolute, join, relative, sep } from 'node:path';
-import { passwordHelper, run } from '../../addons/git/repository.ts';
+import { passwordHelper } from '../../addons/git/repository.ts';
 import { renderDuration } from '../../base/duration.ts';
 import { IchorError, messageOf } from '../../base/errors.ts';
 import { optional } from '../../base/record.ts';
@@ -15,6 +15,7 @@ import { readTextFile } from '../../base/text-file.ts';
 import type { Host } from '../environment/host.ts';
 import { retryDownload } from '../../base/network-policy.ts';
 import { parseCredential } from '../../base/credential.ts';
+import { runGit } from '../../base/git.ts';
 
 export interface Remote {
   readonly url: string;
@@ -27,7 +28,7 @@ const LS_REMOTE_TIMEOUT_MS = 60_000;
 const FETCH_TIMEOUT_MS = 30 * 60_000;
 
 /** Git settings that disable hooks and background jobs, overriding the user's Git config. */
-const SETTINGS = [`core.hooksPath=${devNull}`, 'core.fsmonitor=false', 'gc.auto=0', 'maintenance.auto=false'];
+const SETTINGS = [`core.hooksPath=${devNull}`, 'gc.auto=0', 'maintenance.auto=false'];
 /** Overrides the repository's `.gitattributes`, which could name a filter program. Files are checked out exactly as committed. */
 const ATTRIBUTES = '* -filter -ident -text -working-tree-encoding\n';
 
@@ -145,7 +146,7 @@ export class Clone {
   #run(args: readonly string[], more: Host['env'], signal: AbortSignal): Promise<string> {
     const { cwd, env } = this.#host;
     const settings = SETTINGS.flatMap((setting) => ['-c', setting]);
-    return run('git', ['-C', cwd, ...settings, ...args], { env: { ...env, ...more }, signal });
+    return runGit(['-C', cwd, ...settings, ...args], { env: { ...env, ...more }, signal });
   }
 }
 

@@ -1,6 +1,7 @@
 /** Streams the contents of many files from Git through one process, in bounded memory. */
-import { spawn, type ChildProcess } from 'node:child_process';
+import type { ChildProcess } from 'node:child_process';
 import { Readable } from 'node:stream';
+import { startGit } from '../../base/git.ts';
 import { visibleText } from '../../base/visible-text.ts';
 import type { Host } from '../environment/host.ts';
 
@@ -29,7 +30,7 @@ const MAX_ERROR_LENGTH = 2000;
 /** Returns the number of listed objects that the clone lacks. Throws if Git fails. */
 export async function readBlobs({ cwd, env, signal }: GitPlace, request: BlobRequest): Promise<number> {
   const { list } = request;
-  const start = (args: readonly string[]) => spawn('git', ['--no-replace-objects', ...args], { cwd, env, signal });
+  const start = (args: readonly string[]) => startGit(['-C', cwd, '--no-replace-objects', ...args], { env, signal });
   const reader = start(BATCH);
   const lister = typeof list === 'string' ? undefined : start(list);
   const failures = [reader, lister ?? []].flat().map(failureOf);

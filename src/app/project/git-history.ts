@@ -1,5 +1,4 @@
 /** Asks the `git` program about a local clone. The calls take milliseconds, so they are synchronous, like the reading of the cluster file. */
-import { spawnSync } from 'node:child_process';
 import { hostname } from 'node:os';
 import { isAbsolute, relative, resolve, sep } from 'node:path';
 import { messageOf } from '../../base/errors.ts';
@@ -14,15 +13,14 @@ import type {
   PushState,
   SyncedPart,
 } from '../../base/git-history.ts';
+import { runGitSync } from '../../base/git.ts';
 import { visibleText } from '../../base/visible-text.ts';
 import type { Host } from '../environment/host.ts';
 import { findRepositoryRoot, realPathOf } from './repository.ts';
 
 type GitHost = Pick<Host, 'cwd' | 'env' | 'checkedOut'>;
 
-const TIMEOUT_MS = 20_000;
-const MAX_OUTPUT_BYTES = 64 * 2 ** 20;
-const OPTIONS = ['--literal-pathspecs', '--no-optional-locks', '-c', 'core.fsmonitor=false'];
+const OPTIONS = ['--literal-pathspecs', '--no-optional-locks'];
 /** The same patches under any user's config. A `textconv` would decrypt files. */
 const PATCHES = ['--unified=0', '--root', '-m', '--no-color', '--no-ext-diff', '--no-textconv', '--no-show-signature'];
 export const LOCAL_GIT_VARIABLES: GitHost['env'] = {
@@ -34,7 +32,6 @@ export const LOCAL_GIT_VARIABLES: GitHost['env'] = {
   GIT_COMMON_DIR: undefined,
   GIT_WORK_TREE: undefined,
   GIT_INDEX_FILE: undefined,
-  LANGUAGE: 'en',
 };
 
 export function gitHistories(host: GitHost): OpenGitHistory {
@@ -187,16 +184,10 @@ class LocalHistory implements GitHistory {
     const key = args.join('\0');
     if (this.#outputs.has(key)) return this.#outputs.get(key);
     const place = this.#checkedOut && [`--git-dir=${this.#checkedOut.gitFolder}`, `--work-tree=${this.#root}`];
-    const { error, status, stdout, stderr } = spawnSync(
-      'git',
-      ['-C', this.#folder, ...OPTIONS, ...(place ?? []), ...args],
-      {
-        env: { ...this.#host.env, ...LOCAL_GIT_VARIABLES },
-        encoding: 'utf8',
-        timeout: TIMEOUT_MS,
-        maxBuffer: MAX_OUTPUT_BYTES,
-      },
-    );
+    const { error, status, stdout, stderr } = runGitSync(['-C', this.#folder, ...OPTIONS, ...(place ?? []), ...args], {
+      ...this.#host.env,
+      ...LOCAL_GIT_VARIABLES,
+    });
     if (error !== undefined && 'code' in error && error.code === 'ENOENT')
       throw new Error('there is no `git` on the PATH');
     if (status !== 0 && status !== 1) {

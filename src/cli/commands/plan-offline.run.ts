@@ -1,10 +1,10 @@
 /** `ichor plan --offline`: plans without network or secrets, from a saved `ichor status` observation or an earlier revision of the file. */
-import { spawnSync } from 'node:child_process';
 import { loadFile, selectNodes } from '../../app/project/cluster-file.ts';
 import { sampleFeatures } from '../../app/project/features.ts';
 import { verifyCluster } from '../../app/project/verify.ts';
 import { wantedConfigs } from '../../app/runs/session.ts';
 import { IchorError } from '../../base/errors.ts';
+import { runGitSync } from '../../base/git.ts';
 import { wallClock } from '../../base/system.ts';
 import { wantedImages } from '../../images/node-image.ts';
 import { issuerToKeep, withKeptIssuer } from '../../observe/machine-config/token-issuer.ts';
@@ -147,8 +147,7 @@ function loadAtRevision(
 
 /** Returns undefined if the file does not exist at that revision. */
 function readAtRevision({ cwd }: IchorContext, revision: string, path: string): string | undefined {
-  const git = (...args: readonly string[]): ReturnType<typeof spawnSync> =>
-    spawnSync('git', args, { cwd, encoding: 'utf8', maxBuffer: 64 * 2 ** 20 });
+  const git = (...args: readonly string[]) => runGitSync(['-C', cwd, ...args], process.env);
   const known = git('rev-parse', '--verify', '--quiet', '--end-of-options', `${revision}^{commit}`);
   if (known.error !== undefined)
     throw new IchorError('not-found', 'git was not found; it is needed to read a revision of the cluster file', {
@@ -158,6 +157,6 @@ function readAtRevision({ cwd }: IchorContext, revision: string, path: string): 
     throw new IchorError('not-found', `Git cannot find the revision ${JSON.stringify(revision)} here`, {
       hint: 'In a shallow clone, fetch the revision first: `git fetch --depth 1 origin main`, then pass `FETCH_HEAD`.',
     });
-  const shown = git('show', `${String(known.stdout).trim()}:./${path}`);
-  return shown.status === 0 ? String(shown.stdout) : undefined;
+  const shown = git('show', `${known.stdout.trim()}:./${path}`);
+  return shown.status === 0 ? shown.stdout : undefined;
 }

@@ -1,8 +1,9 @@
 /** Reads the Git repository into which a cluster file is imported. */
 import { relative, resolve } from 'node:path';
 import type { GitFiles } from '../../../addons/git/held-chart.ts';
-import { readGitFiles, run } from '../../../addons/git/repository.ts';
+import { readGitFiles } from '../../../addons/git/repository.ts';
 import { IchorError, messageOf } from '../../../base/errors.ts';
+import { runGit } from '../../../base/git.ts';
 import type { Host } from '../../environment/host.ts';
 import { findRepositoryRoot } from '../../project/repository.ts';
 
@@ -14,7 +15,7 @@ export interface Clone {
   readonly home: string;
 }
 
-const LIST_FILES = ['-c', 'core.fsmonitor=false', 'ls-files', '-z', '--cached', '--others', '--exclude-standard'];
+const LIST_FILES = ['ls-files', '-z', '--cached', '--others', '--exclude-standard'];
 const SET_ASIDE = /(^|\/)(\.(?!bootstrap|helmfile)|archived?\/)/;
 
 /** Leaves out what Git ignores. A repository in the user's home directory holds dotfiles, and is not searched. */
@@ -24,7 +25,7 @@ export async function readClone(
 ): Promise<Clone | undefined> {
   const root = findRepositoryRoot(folder);
   if (root === undefined || root === env['HOME']) return undefined;
-  const listed = await run('git', ['-C', root, ...LIST_FILES], { env, signal }).catch((reason: unknown) => {
+  const listed = await runGit(['-C', root, ...LIST_FILES], { env, signal }).catch((reason: unknown) => {
     signal.throwIfAborted();
     throw new IchorError('failed', `git cannot list the files of ${root}: ${messageOf(reason)}`);
   });
