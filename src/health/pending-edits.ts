@@ -4,6 +4,7 @@ import type { ConfigDifference } from '../observe/machine-config/diff.ts';
 import type { Cluster, Endpoint } from '../spec/model.ts';
 import { shortName } from '../catalog/extensions/extensions.ts';
 import { shownArgument } from '../observe/machine-config/redact.ts';
+import { volumeNameOf } from '../talos/volume-ids.ts';
 
 export interface PendingEdits {
   /** The running nodes that have edits. */
@@ -62,7 +63,7 @@ export function withRunningEndpoint(cluster: Cluster, pending: PendingEdits | un
 
 /** `id` is Talos' id, such as `u-data`. Without it, any volume counts. */
 export function isVolumePending({ settings }: PendingOnNode, id?: string): boolean {
-  const name = id?.replace(/^[urse]-/, '');
+  const name = id && volumeNameOf(id);
   return settings.some(({ document, path }) =>
     path.includes('systemDiskEncryption')
       ? name === id

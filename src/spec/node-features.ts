@@ -16,7 +16,7 @@ import type { KernelModule } from '../catalog/hardware/profile.ts';
 import { compareVersions } from '../catalog/version.ts';
 import { isVirtual } from './is-virtual.ts';
 import type { Cluster, Feature, NodeSpec, SecretReference } from './model.ts';
-import { declaredVolumes } from './node-volumes.ts';
+import { volumesToRender } from './node-volumes.ts';
 import { VARIABLES } from './patch-variables.ts';
 import { parseSecretReference } from './secret-reference.ts';
 import { KEY_SAMPLE, TEXT_SAMPLE, variableSamples } from './variable-samples.ts';
@@ -151,7 +151,7 @@ function featureContext(cluster: Cluster, node: NodeSpec, feature: Feature): Omi
       platform: node.platform,
       arch: node.image.arch,
       isVirtual: isVirtual(node) || node.platform !== 'metal',
-      volumes: declaredVolumes(node),
+      volumes: volumesToRender(node),
       taints: taintsOf(cluster, node),
       labels: node.labels,
       isChosen:

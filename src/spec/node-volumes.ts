@@ -1,9 +1,13 @@
-/** Collects a node's volumes from `volumes:` and from its patches. Features need the volumes before a config can be rendered. */
+/**
+ * Collects a node's volumes from `volumes:` and from its patches. Features need them before a config can be rendered.
+ * Whatever has a config asks `declaredVolumes`.
+ */
+import { kindOfDocument } from '../talos/volume-ids.ts';
 import type { NodeSpec, Volume } from './model.ts';
 import { createPatchReader, mapAt, valueAt, type PatchDocument } from './patch-facts.ts';
 import { isRelativeSize, parseSize } from './size.ts';
 
-export interface DeclaredVolume extends Volume {
+export interface VolumeToRender extends Volume {
   /** True if only a patch declares the volume. */
   readonly isFromPatch?: true;
   /** True for a directory or whole-disk volume, which has no partition to size. */
@@ -15,28 +19,20 @@ export interface DeclaredVolume extends Volume {
 /** Talos demands a size, and gives a volume that has only a minimum all free space of its disk. It follows a larger disk only with `grow`. */
 export const WHOLE_DISK_MIN_BYTES = 1n << 30n;
 
-const KINDS: Readonly<Record<string, Volume['kind']>> = {
-  UserVolumeConfig: 'user',
-  RawVolumeConfig: 'raw',
-  SwapVolumeConfig: 'swap',
-  ExistingVolumeConfig: 'existing',
-  VolumeConfig: 'system',
-};
+const known = new WeakMap<NodeSpec, readonly VolumeToRender[]>();
 
-const known = new WeakMap<NodeSpec, readonly DeclaredVolume[]>();
-
-export function declaredVolumes(node: NodeSpec): readonly DeclaredVolume[] {
+export function volumesToRender(node: NodeSpec): readonly VolumeToRender[] {
   const volumes = known.get(node) ?? withPatches(node);
   known.set(node, volumes);
   return volumes;
 }
 
-function withPatches(node: NodeSpec): readonly DeclaredVolume[] {
+function withPatches(node: NodeSpec): readonly VolumeToRender[] {
   const patches = node.patches.filter(({ text }) => text.includes('VolumeConfig'));
-  const volumes = new Map<string, DeclaredVolume>(node.volumes.map((one) => [`${one.kind}/${one.name}`, one]));
+  const volumes = new Map<string, VolumeToRender>(node.volumes.map((one) => [`${one.kind}/${one.name}`, one]));
   for (const document of createPatchReader()({ ...node, patches }).documents) {
-    const [kind, name] = [KINDS[document.kind], document.name];
-    if (kind === undefined || name === undefined) continue;
+    const [kind, name] = [kindOfDocument(document.kind), document.name];
+    if (kind === undefined || kind === 'external' || name === undefined) continue;
     const key = `${kind}/${name}`;
     if (document.value['$patch'] === 'delete') volumes.delete(key);
     else
@@ -52,7 +48,7 @@ function withPatches(node: NodeSpec): readonly DeclaredVolume[] {
 }
 
 /** True for a user volume of `volumes:` that has no size, and whose selector is neither that of the system disk nor that of another volume. */
-function takesItsDisk(volume: DeclaredVolume, all: readonly DeclaredVolume[], { install }: NodeSpec): boolean {
+function takesItsDisk(volume: VolumeToRender, all: readonly VolumeToRender[], { install }: NodeSpec): boolean {
   const { kind, disk, isFromPatch, isUnpartitioned, isSizedByPatch } = volume;
   if (kind !== 'user' || isFromPatch || isUnpartitioned || isSizedByPatch) return false;
   if ((volume.minSizeBytes ?? volume.maxSizeBytes ?? volume.relativeMaxSize) !== undefined) return false;
@@ -63,7 +59,7 @@ function takesItsDisk(volume: DeclaredVolume, all: readonly DeclaredVolume[], { 
   return !others.map(textOf).includes(textOf(disk));
 }
 
-function applyVolumePatch(volume: DeclaredVolume, { value }: PatchDocument): DeclaredVolume {
+function applyVolumePatch(volume: VolumeToRender, { value }: PatchDocument): VolumeToRender {
   const { minSize, maxSize, grow, diskSelector } = mapAt(value, 'provisioning');
   const match = valueAt(diskSelector, 'match');
   const [minSizeBytes, maxSizeBytes] = [minSize, maxSize].map((size) => parseSize(String(size)));

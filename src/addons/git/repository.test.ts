@@ -5,8 +5,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { createGitServer } from '../../../test/support/git-server.ts';
-import { fetchRepository, readCheckout, run } from './repository.ts';
+import { fetchRepository, readCheckout } from './repository.ts';
 import { hasPrograms } from '../../../test/support/needs.ts';
+import { runProgram } from '../../base/git.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'ichor-test-git-'));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -158,7 +159,7 @@ test.each([
 test("a 403 comes with the server's reason", async () => {
   const input = 'remote: No access.\nfatal: The requested URL returned error: 403\n';
 
-  await expect(run('sh', ['-c', 'cat >&2; exit 128'], { env, input, signal: AbortSignal.any([]) })).rejects.toThrow(
-    'error: 403 (remote: No access.)',
-  );
+  await expect(
+    runProgram('sh', ['-c', 'cat >&2; exit 128'], { env, input, signal: AbortSignal.any([]) }),
+  ).rejects.toThrow('error: 403 (remote: No access.)');
 });

@@ -2,6 +2,7 @@
 import { EVICTION_THRESHOLD_PERCENT } from '../../catalog/image-space.ts';
 import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
 import type { Mount } from '../../talos-api/port-node.ts';
+import { isVolumeOf } from '../../talos/volume-ids.ts';
 
 export interface FullVolume {
   readonly node: string;
@@ -22,7 +23,7 @@ export async function findFullVolumes(
     const mounts = (await readMounts(node).catch(() => undefined)) ?? [];
     return volumes.flatMap(({ id, mountedAt }) => {
       const mount = mounts.find(({ mountedOn }) => mountedOn === mountedAt);
-      if (mount === undefined || (id !== 'EPHEMERAL' && !/^[ue]-/.test(id))) return [];
+      if (mount === undefined || (id !== 'EPHEMERAL' && !isVolumeOf(id, 'user', 'existing'))) return [];
       const percent = (100 * (mount.sizeBytes - mount.availableBytes)) / mount.sizeBytes;
       return percent > Number(EVICTION_THRESHOLD_PERCENT) ? { node, volume: id, percent: Math.floor(percent) } : [];
     });

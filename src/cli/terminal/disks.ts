@@ -15,6 +15,7 @@ import {
   type ObservedVolume,
 } from '../../observe/facts/observation.ts';
 import type { NodeSpec } from '../../spec/model.ts';
+import { isVolumeOf } from '../../talos/volume-ids.ts';
 import type { Colours } from '../output.ts';
 
 const WIDTH = 60;
@@ -42,7 +43,7 @@ export function renderPresentDisks(
 }
 
 function partitionBlocks({ node, facts }: NodeObservation, colours: Colours): readonly string[] {
-  const volumes = (valueOf(facts.volumes) ?? []).filter(({ id }) => /^(?:[ursex]-|EPHEMERAL$)/.test(id));
+  const volumes = (valueOf(facts.volumes) ?? []).filter(({ id }) => id === 'EPHEMERAL' || !isVolumeOf(id, 'system'));
   if (volumes.every(({ id, location }) => id === 'EPHEMERAL' || location === undefined)) return [];
   return (valueOf(facts.disks) ?? []).flatMap((disk) => {
     const own = volumes.filter((volume) => volume.disk === disk.devPath);

@@ -2,6 +2,7 @@
 import type { FullVolume } from '../../app/nodes/full-volumes.ts';
 import { decimalAndBinarySize, decimalSize } from '../../base/byte-size.ts';
 import { valueOf, type NodeObservation, type ObservedVolume } from '../../observe/facts/observation.ts';
+import { isVolumeOf } from '../../talos/volume-ids.ts';
 import type { Colours } from '../output.ts';
 import { renderTable } from './table.ts';
 
@@ -17,7 +18,7 @@ export function renderVolumes(nodes: readonly NodeObservation[], view: VolumeVie
   const { colours, isVerbose = false, fullVolumes = [] } = view;
   const rows = nodes.flatMap(({ node, facts }) => {
     const volumes = valueOf(facts.volumes) ?? [];
-    const own = volumes.filter(({ id }) => /^[ursex]-/.test(id));
+    const own = volumes.filter(({ id }) => !isVolumeOf(id, 'system'));
     return [...volumes.filter(({ id }) => id === 'EPHEMERAL'), ...own].flatMap((volume) => {
       const { id, phase, sizeBytes, location = '-', mountedAt, error } = volume;
       const full = fullVolumes.find((one) => one.node === node && one.volume === id);

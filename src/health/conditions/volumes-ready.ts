@@ -4,9 +4,8 @@ import { skipped, type HealthCheck, type HealthInput, type OpenNode } from '../c
 import { checkEveryNode } from '../every-node.ts';
 import { readAll } from '../../talos-api/resources/kind.ts';
 import { mountStatusKind, volumeStatusKind } from '../../talos-api/resources/volumes.ts';
+import { isVolumeOf, VOLUME_KINDS } from '../../talos/volume-ids.ts';
 import { isVolumePending, pendingOn } from '../pending-edits.ts';
-
-const PREFIXES = { user: 'u-', raw: 'r-', swap: 's-', existing: 'e-', system: '' } as const;
 
 export const volumesReady: HealthCheck = {
   name: 'volumes-ready',
@@ -29,7 +28,7 @@ async function problemOf(node: OpenNode, { pending, signal }: HealthInput): Prom
   // Check the volumes in the spec, and those added by patches.
   const ids = new Set([
     ...declaredIds(node.spec).filter((id) => !isVolumePending(pendingOn(pending, node.spec.name), id)),
-    ...[...known.keys()].filter((id) => /^(?:EPHEMERAL$|[ursex]-)/.test(id)),
+    ...[...known.keys()].filter((id) => id === 'EPHEMERAL' || !isVolumeOf(id, 'system')),
   ]);
   const problems = [...ids].flatMap((id) => {
     const status = known.get(id);
@@ -47,5 +46,5 @@ function declaredIds({ volumes }: NodeSpec): readonly string[] {
 }
 
 export function volumeId({ kind, name }: Volume): string {
-  return `${PREFIXES[kind]}${name}`;
+  return `${VOLUME_KINDS[kind].prefix}${name}`;
 }

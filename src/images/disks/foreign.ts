@@ -1,4 +1,5 @@
 /** Recognises data on a disk that does not belong to this cluster, so that it is only overwritten when the user names the disk. */
+import { isProvisioned } from '../../talos/volume-ids.ts';
 import type { DiscoveredVolume } from './disk.ts';
 
 export type ForeignKind = 'talos' | 'lvm' | 'ceph' | 'zfs' | 'raid' | 'windows' | 'luks' | 'linux' | 'unknown';
@@ -84,7 +85,7 @@ const TYPES: Readonly<Record<string, ForeignKind>> = {
 function kindOf(volume: DiscoveredVolume): ForeignKind | undefined {
   const content = (volume.name ?? '').toLowerCase();
   const label = volume.partitionLabel ?? '';
-  const isTalos = content === 'talosmeta' || TALOS_LABELS.has(label) || /^[urs]-/.test(label);
+  const isTalos = content === 'talosmeta' || TALOS_LABELS.has(label) || isProvisioned(label);
   const byContent = kindOfContent(content);
   // Talos encrypts its own volumes, too.
   if (byContent !== undefined) return byContent === 'luks' && isTalos ? 'talos' : byContent;

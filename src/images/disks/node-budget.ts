@@ -3,7 +3,7 @@ import type { Cluster, NodeSpec, Volume } from '../../spec/model.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { featuresOf, takesWorkloads } from '../../spec/node-features.ts';
 import type { BootLayout } from '../../catalog/disks.ts';
-import { declaredVolumes } from '../../spec/node-volumes.ts';
+import { volumesToRender } from '../../spec/node-volumes.ts';
 import { planDiskBudget, type BudgetRequest, type DiskBudget } from './budget.ts';
 import type { DiskFacts } from './disk.ts';
 import { lintInstallDiskSize, type InstallDiskUse } from './install-disk.ts';
@@ -99,7 +99,7 @@ export function installDiskUse(cluster: Cluster, node: NodeSpec, sizeBytes: bigi
   return {
     hasWorkloads: takesWorkloads(cluster, node),
     ephemeralBytes: partitions.find(({ kind }) => kind === 'ephemeral')?.sizeBytes ?? 0n,
-    holdsStorage: declaredVolumes(node).some(
+    holdsStorage: volumesToRender(node).some(
       ({ kind, disk }) => kind === 'user' && disk.match !== undefined && /(?<!!)system_disk/.test(disk.match),
     ),
     clearsImages:
@@ -127,11 +127,11 @@ function bootLayout({ proxmox }: NodeSpec): BootLayout {
 }
 
 function ephemeralOf(node: NodeSpec): Volume | undefined {
-  return declaredVolumes(node).find(({ kind, name }) => kind === 'system' && name === 'EPHEMERAL');
+  return volumesToRender(node).find(({ kind, name }) => kind === 'system' && name === 'EPHEMERAL');
 }
 
 function partitionsOf(node: NodeSpec): readonly Volume[] {
-  return declaredVolumes(node).filter(
+  return volumesToRender(node).filter(
     ({ kind, isUnpartitioned }) => PARTITIONED_KINDS.includes(kind) && !isUnpartitioned,
   );
 }

@@ -4,6 +4,7 @@
  */
 import { decimalAndBinarySize } from '../../base/byte-size.ts';
 import { isAtLeastMinor } from '../../catalog/version.ts';
+import { isProvisioned } from '../../talos/volume-ids.ts';
 
 /**
  * An existing volume, from `VolumeStatuses` and the partition table. Unreported fields are undefined, and never cause the volume to be
@@ -65,7 +66,7 @@ export function planVolumeChanges(
     if (change !== undefined) changes.push(change);
   }
   const wantedIds = new Set(wanted.map(({ id }) => id));
-  const leftOver = present.filter(({ id }) => /^[urs]-/.test(id) && !wantedIds.has(id));
+  const leftOver = present.filter(({ id }) => isProvisioned(id) && !wantedIds.has(id));
   return [
     ...changes,
     ...leftOver.map(({ id }): VolumeChange => ({

@@ -2,6 +2,7 @@
 import { isRecord, optional } from '../../base/record.ts';
 import { parseSize } from '../../spec/size.ts';
 import { configValues } from '../../talos/config-values.ts';
+import { isVolumeOf, kindOfDocument, VOLUME_KINDS, volumeNameOf } from '../../talos/volume-ids.ts';
 
 export interface DeclaredVolume {
   /** Volume id, which is the partition label: `u-data`, `EPHEMERAL`. */
@@ -31,7 +32,7 @@ export function hasFixedSize({ type, grow, minSizeBytes, maxSizeBytes }: Declare
 
 /** True for documents such as `UserVolumeConfig/data` and `VolumeConfig/EPHEMERAL`, which Talos accepts at any time without a reboot. */
 export function isVolumeDocument(document: string): boolean {
-  return /^(?:User|Raw|Swap|Existing|External)?VolumeConfig(?:\/|$)/.test(document);
+  return kindOfDocument(document.split('/')[0]) !== undefined;
 }
 
 /** Returns volumes in document order. EPHEMERAL is the only system volume included, because the others have no size limits to check. */
@@ -40,38 +41,29 @@ export function declaredVolumes(config: string): readonly DeclaredVolume[] {
   return (configValues(config) ?? []).flatMap((value) => (isRecord(value) ? volumeOf(value) : []));
 }
 
-const KINDS = {
-  UserVolumeConfig: { prefix: 'u-', kind: 'user' },
-  RawVolumeConfig: { prefix: 'r-', kind: 'raw' },
-  SwapVolumeConfig: { prefix: 's-', kind: 'swap' },
-  ExistingVolumeConfig: { prefix: 'e-', kind: 'existing' },
-  VolumeConfig: { prefix: '', kind: 'system' },
-} as const;
-
 type Tree = Readonly<Record<string, unknown>>;
 
 function volumeOf(document: Tree): readonly DeclaredVolume[] {
-  const [name, known] = Object.entries(KINDS).find(([kind]) => kind === document['kind']) ?? [];
-  const own = textAt(document, 'name');
-  if (known === undefined || own === undefined) return [];
-  if (known.kind === 'system' && own !== 'EPHEMERAL') return [];
+  const [kind, own] = [kindOfDocument(document['kind']), textAt(document, 'name')];
+  if (kind === undefined || kind === 'external' || own === undefined) return [];
+  if (kind === 'system' && own !== 'EPHEMERAL') return [];
   const provisioning = treeAt(document, 'provisioning');
   const match = textAt(treeAt(provisioning, 'diskSelector'), 'match');
   const filesystem = textAt(treeAt(document, 'filesystem'), 'type');
   return [
     {
-      id: `${known.prefix}${own}`,
-      document: `${name}/${own}`,
-      kind: known.kind,
+      id: `${VOLUME_KINDS[kind].prefix}${own}`,
+      document: `${VOLUME_KINDS[kind].document}/${own}`,
+      kind,
       type: typeOf(document),
       ...(match === undefined ? {} : { match }),
       ...optional('selectedLabel', selectedLabelOf(document)),
       ...sizeAt(provisioning, 'minSize', 'minSizeBytes'),
       ...sizeAt(provisioning, 'maxSize', 'maxSizeBytes'),
       ...(/^-|%$/.test(textAt(provisioning, 'maxSize') ?? '') && { hasRelativeMax: true }),
-      grow: provisioning['grow'] === true || (known.kind === 'system' && provisioning['grow'] !== false),
+      grow: provisioning['grow'] === true || (kind === 'system' && provisioning['grow'] !== false),
       // The file system that Talos uses for a user volume by default.
-      ...(known.kind === 'user' ? { filesystem: filesystem ?? 'xfs' } : {}),
+      ...(kind === 'user' ? { filesystem: filesystem ?? 'xfs' } : {}),
       isEncrypted: isRecord(document['encryption']),
     },
   ];
@@ -107,15 +99,14 @@ function textAt(tree: Tree, key: string): string | undefined {
 
 /** The id of the volume that a document declares: `u-data` for `UserVolumeConfig/data`. Undefined for other documents. */
 export function volumeIdOf(document: string): string | undefined {
-  const [kind, name] = document.split('/');
-  if (kind === 'ExternalVolumeConfig' && name !== undefined) return `x-${name}`;
-  const [, known] = Object.entries(KINDS).find(([one]) => one === kind) ?? [];
-  return known === undefined || name === undefined ? undefined : `${known.prefix}${name}`;
+  const [written, name] = document.split('/');
+  const kind = kindOfDocument(written);
+  return kind === undefined || name === undefined ? undefined : `${VOLUME_KINDS[kind].prefix}${name}`;
 }
 
 /** Where Talos mounts a user, existing or external volume. Undefined for the other kinds. */
 export function mountPathOf(id: string): string | undefined {
-  return /^[uex]-/.test(id) ? `/var/mnt/${id.slice(2)}` : undefined;
+  return isVolumeOf(id, 'user', 'existing', 'external') ? `/var/mnt/${volumeNameOf(id)}` : undefined;
 }
 
 /** EPHEMERAL exists on every node. Without a config document, it takes all free space of the system disk. */

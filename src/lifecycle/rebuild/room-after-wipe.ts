@@ -3,6 +3,7 @@ import type { DeclaredVolume } from '../../images/disks/volume-documents.ts';
 import { read, valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { NodeSpec } from '../../spec/model.ts';
+import { isVolumeOf } from '../../talos/volume-ids.ts';
 import type { Texts } from '../core/step/step.ts';
 import { DiskSpace, noRoomFinding, placeVolumes, volumeNeeds } from '../volumes/index.ts';
 
@@ -17,7 +18,9 @@ export function volumesWithoutRoom(
   // A data disk that is about to be enlarged or added may bring the room.
   if (machine?.kind === 'there' && machine.differences.some(({ key }) => key.startsWith('disks.'))) return [];
   const volumes = valueOf(seen.facts.volumes) ?? [];
-  const kept = volumes.filter(({ id, disk }) => /^[urse]-/.test(id) && disk !== undefined && !lostDisks.includes(disk));
+  const kept = volumes.filter(
+    ({ id, disk }) => !isVolumeOf(id, 'system', 'external') && disk !== undefined && !lostDisks.includes(disk),
+  );
   const freed = new Set(volumes.filter((one) => !kept.includes(one)).map(({ location }) => location));
   const disks = (valueOf(seen.facts.disks) ?? []).map(({ freeBytes: _outdated, ...disk }) => ({
     ...disk,

@@ -11,6 +11,7 @@ import type { FoundMachine } from '../../providers/proxmox/machines.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { NodeSpec } from '../../spec/model.ts';
+import { isVolumeOf } from '../../talos/volume-ids.ts';
 import { confirmText, destroyConsent } from '../core/consent/consent.ts';
 import { requestConsent, configOf, type Draft } from '../core/step/draft.ts';
 import { ESTIMATES_MS } from '../core/step/estimates.ts';
@@ -174,7 +175,7 @@ function keptVolumes({ inventory }: Draft, node: NodeSpec, { wholeDisk }: Teardo
   const { facts } = inventory.binding(node.name).seen;
   const system = valueOf(facts.systemDisk)?.devPath;
   const ids = (valueOf(facts.volumes) ?? []).flatMap(({ id, disk }) =>
-    /^[ure]-/.test(id) && disk !== undefined && !(wholeDisk && disk === system) ? id : [],
+    isVolumeOf(id, 'user', 'raw', 'existing') && disk !== undefined && !(wholeDisk && disk === system) ? id : [],
   );
   if (ids.length === 0) return [];
   const message = `${node.name} keeps the data of its volumes ${ids.join(', ')}`;

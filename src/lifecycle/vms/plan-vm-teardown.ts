@@ -11,6 +11,7 @@ import { SYSTEM_DISK_LINK } from '../../spec/virtual-machine.ts';
 import { valueOf } from '../../observe/facts/observation.ts';
 import { directoryVolumes } from '../../observe/facts/volumes.ts';
 import { managedVm } from '../../observe/inventory/virtual-machine.ts';
+import { isVolumeOf } from '../../talos/volume-ids.ts';
 import { requestConsent, type Draft } from '../core/step/draft.ts';
 import { ESTIMATES_MS } from '../core/step/estimates.ts';
 import { deleteVm, prepareVm, replaceSystemDisk, stopVm, type VmArguments } from './steps/vm-teardown.ts';
@@ -109,7 +110,7 @@ function lostVolumes({ inventory }: Draft, node: string, { lostDisks = [] }: VmW
   const volumes = valueOf(inventory.binding(node).seen.facts.volumes) ?? [];
   const directories = directoryVolumes(volumes);
   return volumes.flatMap(({ id, disk = '' }) =>
-    directories.includes(id) || (/^[ur]-/.test(id) && lostDisks.includes(disk)) ? `the volume ${id}` : [],
+    directories.includes(id) || (isVolumeOf(id, 'user', 'raw') && lostDisks.includes(disk)) ? `the volume ${id}` : [],
   );
 }
 

@@ -6,6 +6,7 @@ import { matchDataDisks } from '../../providers/proxmox/disks.ts';
 import { dataDiskExpression, dataDiskSlot, qemuDiskLink } from '../../spec/data-disk.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { NodeSpec } from '../../spec/model.ts';
+import { volumeNameOf } from '../../talos/volume-ids.ts';
 import { findingAboutNode } from '../core/step/node-finding.ts';
 
 /** A wrong slot is an error only if the volume is new or is being `recreated`, since Talos finds existing volumes by label. */
@@ -16,7 +17,7 @@ export function diskSlotFindings(node: NodeSpec, { facts }: NodeObservation, rec
   const attached = matchDataDisks(wanted, machine.disks);
   const disks = valueOf(facts.disks);
   const existing = (valueOf(facts.volumes) ?? []).flatMap(({ id, location }) =>
-    location === undefined || id === recreated ? [] : id.replace(/^[urs]-/, ''),
+    location === undefined || id === recreated ? [] : volumeNameOf(id),
   );
   return wanted.flatMap(({ name }, index) => {
     const [slot, match, own] = [dataDiskSlot(index), dataDiskExpression(name, index), attached[index]];

@@ -3,6 +3,7 @@ import type { NodeSpec } from '../../spec/model.ts';
 import { resolveInstallDisk } from './install-disk.ts';
 import { valueOf, type NodeObservation, type ObservedDisk } from '../../observe/facts/observation.ts';
 import { declaredVolumes } from '../../images/disks/volume-documents.ts';
+import { isProvisioned } from '../../talos/volume-ids.ts';
 
 export interface InstallLosses {
   /** Descriptions of the data that is lost, such as `EPHEMERAL on /dev/sda`. */
@@ -66,7 +67,7 @@ function lossesOf(disk: ObservedDisk): readonly string[] {
 }
 
 function isTalosLabel(content: string): boolean {
-  return /^(?:STATE|EPHEMERAL|IMAGECACHE|[urs]-.*)$/.test(content);
+  return ['STATE', 'EPHEMERAL', 'IMAGECACHE'].includes(content) || isProvisioned(content);
 }
 
 function overwrittenDisks(

@@ -5,6 +5,7 @@ import { valueOf, type ObservedVolume } from '../../observe/facts/observation.ts
 import { storedType } from '../../observe/facts/volumes.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
+import { isProvisioned } from '../../talos/volume-ids.ts';
 import { findingAboutNode } from '../core/step/node-finding.ts';
 import type { Texts } from '../core/step/step.ts';
 import { volumeText, type VolumeNeed } from './volume-needs.ts';
@@ -77,7 +78,7 @@ export function replacementArguments({ node }: VolumeWork, old: readonly OldVolu
 }
 
 export function keptFinding({ node }: VolumeWork, { present }: OldVolume): Finding {
-  const hasPartition = /^[urs]-/.test(present.id) && present.partition !== undefined;
+  const hasPartition = isProvisioned(present.id) && present.partition !== undefined;
   const wipe = ` \`ichor wipe ${shellWord(node.name)} ${shellWord(present.id)}\` erases the volume and frees its space.`;
   return findingAboutNode(node, {
     ...byRule('volume-kept'),

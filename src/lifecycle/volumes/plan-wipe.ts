@@ -16,6 +16,7 @@ import { planDocuments, planReady } from './plan-volumes.ts';
 import { formerTypeOf, volumeNeeds, volumeText } from './volume-needs.ts';
 import { planOf } from '../core/plan/finish-plan.ts';
 import { identify } from '../../observe/inventory/inventory.ts';
+import { isProvisioned } from '../../talos/volume-ids.ts';
 
 /** The volume that the user named, resolved on its node. */
 export interface WipeTarget {
@@ -36,7 +37,9 @@ export function findWipeTarget(input: PlanInput, node: NodeSpec, name: string): 
   if (volumes.kind === 'unread')
     throw new IchorError('failed', `the volumes of ${node.name} could not be read: ${volumes.why}`);
   const declared = declaredVolumes(input.rendered.get(node.name)?.config ?? '');
-  const ids = [...declared, ...volumes.value].map(({ id }) => id).filter((id) => /^(?:[urs]-|EPHEMERAL$)/.test(id));
+  const ids = [...declared, ...volumes.value]
+    .map(({ id }) => id)
+    .filter((id) => id === 'EPHEMERAL' || isProvisioned(id));
   const id = [name, `u-${name}`, `r-${name}`, `s-${name}`].find((candidate) => ids.includes(candidate));
   if (id === undefined)
     throw new IchorError('not-found', `${node.name} has no volume ${name} that could be wiped`, {

@@ -11,6 +11,7 @@ import {
 import { hasFixedSize, type DeclaredVolume } from '../../images/disks/volume-documents.ts';
 import { valueOf, type NodeObservation, type ObservedVolume } from '../../observe/facts/observation.ts';
 import { storedType } from '../../observe/facts/volumes.ts';
+import { isProvisioned } from '../../talos/volume-ids.ts';
 import type { Step } from '../core/step/step.ts';
 
 export interface VolumeNeed {
@@ -58,7 +59,7 @@ export function undeclaredVolumes(
   declared: readonly DeclaredVolume[],
 ): readonly ObservedVolume[] {
   const ids = new Set(declared.map(({ id }) => id));
-  return (valueOf(observed.facts.volumes) ?? []).filter(({ id }) => /^[urs]-/.test(id) && !ids.has(id));
+  return (valueOf(observed.facts.volumes) ?? []).filter(({ id }) => isProvisioned(id) && !ids.has(id));
 }
 
 /** Describes a volume: `u-data on /dev/nvme0n1 with 500.0 GB (465.7 GiB)` */

@@ -12,6 +12,7 @@ import {
   type DiscoveredVolume,
   type VolumeStatus,
 } from '../../talos-api/resources/volumes.ts';
+import { isProvisioned } from '../../talos/volume-ids.ts';
 import { nonEmptyField } from './filled.ts';
 import { freeBytesAfter, largestGapBytes, type PartitionTable } from './free-space.ts';
 import type { ObservedVolume } from './observation.ts';
@@ -118,7 +119,7 @@ function undeclaredVolume(
   table: Table,
 ): readonly ObservedVolume[] {
   const { partitionLabel: label, content, sizeBytes } = partition;
-  if (!/^[urs]-/.test(label) || known.has(label)) return [];
+  if (!isProvisioned(label) || known.has(label)) return [];
   const location = partition.devPath || undefined;
   const disk = partition.parentDevPath || undefined;
   return [

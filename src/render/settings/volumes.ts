@@ -1,6 +1,6 @@
 /** Volumes as `VolumeConfig`, `UserVolumeConfig`, `RawVolumeConfig`, `SwapVolumeConfig` and `ExistingVolumeConfig` documents. */
 import type { NodeSpec, Volume } from '../../spec/model.ts';
-import { declaredVolumes } from '../../spec/node-volumes.ts';
+import { volumesToRender } from '../../spec/node-volumes.ts';
 import { diskExpression } from '../disk-expression.ts';
 import { compact, talosDocument, type Fragment, type Setting } from '../setting.ts';
 
@@ -21,7 +21,7 @@ export function volumeSettings(node: NodeSpec): readonly Setting[] {
 
 function withDefaultSize(volume: Volume, node: NodeSpec): Volume {
   if (volume.minSizeBytes !== undefined) return volume;
-  const merged = declaredVolumes(node).find(({ kind, name }) => kind === volume.kind && name === volume.name);
+  const merged = volumesToRender(node).find(({ kind, name }) => kind === volume.kind && name === volume.name);
   return merged?.minSizeBytes === undefined || merged.isSizedByPatch
     ? volume
     : { ...volume, minSizeBytes: merged.minSizeBytes, grow: merged.grow };

@@ -11,7 +11,7 @@ import { overlaps, parseCidr } from '../ip.ts';
 import type { Finding } from '../finding.ts';
 import { controlPlanes, type Cluster, type Feature, type NodeSpec } from '../model.ts';
 import { featureDependency, featuresOf, installedFeatures, type NodeFeature } from '../node-features.ts';
-import { declaredVolumes } from '../node-volumes.ts';
+import { volumesToRender } from '../node-volumes.ts';
 import { listAt, valueAt } from '../patch-facts.ts';
 import { parseSecretReference } from '../secret-reference.ts';
 import { appliedTaints } from './registration.ts';
@@ -88,7 +88,7 @@ function checkOrder(cluster: LintedCluster): readonly Finding[] {
     }
     if (cluster.features.some(({ name }) => name === after)) return [];
     const nodesWithoutVolume = cluster.nodes.filter(
-      (node) => feature.nodes.includes(node.name) && !declaredVolumes(node).some((volume) => volume.name === after),
+      (node) => feature.nodes.includes(node.name) && !volumesToRender(node).some((volume) => volume.name === after),
     );
     if (nodesWithoutVolume.length === 0) return [];
     const known = [

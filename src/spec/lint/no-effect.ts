@@ -5,7 +5,7 @@ import type { Finding } from '../finding.ts';
 import { gitOpsOf } from '../gitops.ts';
 import type { Cluster, NodeSpec } from '../model.ts';
 import { featureDependency } from '../node-features.ts';
-import { declaredVolumes } from '../node-volumes.ts';
+import { volumesToRender } from '../node-volumes.ts';
 import type { Path } from '../tree.ts';
 import { findingAt, type LintRule } from './rule.ts';
 
@@ -90,7 +90,7 @@ function unusedChartRepositories(cluster: Cluster): readonly IneffectiveKeys[] {
 function unusedVolumeDependencies({ features, nodes }: Cluster): readonly IneffectiveKeys[] {
   return features.flatMap((feature) => {
     const lookup = findFeature(feature.name);
-    const isVolume = nodes.some((node) => declaredVolumes(node).some(({ name }) => name === feature.options['after']));
+    const isVolume = nodes.some((node) => volumesToRender(node).some(({ name }) => name === feature.options['after']));
     if (!isVolume || featureDependency(features, feature) !== undefined) return [];
     if (lookup.kind === 'unknown' || lookup.definition.gate !== undefined) return [];
     const owners = [[], ...Object.keys(feature.ofNodes ?? {}).map((node) => ['nodes', node])];

@@ -6,6 +6,7 @@ import { decimalAndBinarySize } from '../../../base/byte-size.ts';
 import { LOCKED_VOLUME } from '../../../catalog/locked-volume.ts';
 import { nodeIn, type Observation, type ObservedVolume } from '../../../observe/facts/observation.ts';
 import { isLocked } from '../../../observe/facts/volumes.ts';
+import { volumeNameOf } from '../../../talos/volume-ids.ts';
 import { defineStep, done, failed, pending, type Judgement } from '../../core/step/step-kind.ts';
 import type { NodeStep } from '../../core/step/step.ts';
 import type { FormatArguments } from '../formatted-disk.ts';
@@ -21,7 +22,7 @@ export const volumeReady = defineStep<VolumeStep>({
   traits: () => ({ verifiesConfig: true }),
   outcome({ args: { volume, document, formats, diskModel } }) {
     if (formats === undefined) return {};
-    const phrase = `format ${formats} for volume ${volume.replace(/^[urs]-/, '')}`;
+    const phrase = `format ${formats} for volume ${volumeNameOf(volume)}`;
     return { does: [phrase], documents: { [phrase]: document }, detail: diskModel };
   },
   describe: ({ node, args: { volume, formats } }) =>
