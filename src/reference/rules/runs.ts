@@ -1,6 +1,7 @@
 /** Rules about the actions that a run would take, and about anything that currently blocks the run. */
 import type { RuleEntries } from './rule-entry.ts';
 import { RUNNING_ADDON_RULES } from './running-addons.ts';
+import { RUN_BUNDLE_RULES } from './bundles.ts';
 import { CNI_RULES } from './cni.ts';
 import { DRAIN_RULES } from './drains.ts';
 import { WAIT_RULES } from './waits.ts';
@@ -146,41 +147,7 @@ export const RUN_RULES = {
     'in-plan',
   ],
   'etcd-alarm': ['warning', 'etcd has raised an alarm.', 'For NOSPACE, run `ichor etcd alarms --clear`.', 'in-plan'],
-  'bundle-outdated': [
-    'error',
-    'The secrets on the nodes differ from those in the bundle, so no config is sent.',
-    'Pull the current bundle, or read it back with `ichor secrets import --from-node`.',
-  ],
-  'bundle-outdated-unused': [
-    'warning',
-    'The bundle is outdated, but this operation needs none of the outdated secrets.',
-    'Pull the current bundle.',
-    'in-plan',
-  ],
-  'stray-ca': [
-    'warning',
-    'Nodes accept a CA or a service account key that is in neither the bundle nor the cluster file.',
-    'Finish the rotation that added it, drop it with `ichor rotate`, or declare it in a patch.',
-    'in-plan',
-  ],
-  'no-backup-key': [
-    'warning',
-    'The bundle is encrypted only for keys that cannot encrypt a backup, such as PGP, KMS or a YubiKey. A run that takes a backup is refused.',
-    'Set `backup.recipients` to a plain age key.',
-    'in-plan',
-  ],
-  'no-bundle-copy': [
-    'warning',
-    'A rotation has no age recipient, so it keeps no copy of the new bundle.',
-    'Encrypt the bundle, or set `backup.recipients`.',
-    'in-plan',
-  ],
-  'not-rotated': [
-    'warning',
-    '`ichor rotate all` skips a secret that this cluster cannot rotate.',
-    'Follow the hint of the finding, then rotate that secret.',
-    'in-plan',
-  ],
+  ...RUN_BUNDLE_RULES,
   'etcd-kept-alone': [
     'warning',
     'One control plane has etcd data, but its etcd does not answer. Ichor does not bootstrap a new etcd.',
