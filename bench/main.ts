@@ -15,7 +15,6 @@ import { benchTalosBringUp } from './talos-bring-up.ts';
 import { benchBinary } from './binary.ts';
 import { benchTalosDaily } from './talos-daily.ts';
 import { benchTalosUpgrade } from './talos-upgrade.ts';
-import { benchContractTests, benchQuickTests, benchRehearsal } from './tests.ts';
 import { benchHistory } from './history.ts';
 
 const BENCHES: Readonly<Record<string, () => Promise<readonly BenchResult[]>>> = {
@@ -29,9 +28,6 @@ const BENCHES: Readonly<Record<string, () => Promise<readonly BenchResult[]>>> =
   netboot: benchNetboot,
   backup: benchBackup,
   watch: benchWatch,
-  rehearsal: benchRehearsal,
-  'tests-contract': benchContractTests,
-  'tests-quick': benchQuickTests,
   talos: benchTalos,
   'talos-bring-up': benchTalosBringUp,
   'talos-daily': benchTalosDaily,
@@ -73,6 +69,5 @@ process.exitCode = results.every(keepsLimit) ? 0 : 1;
 function whyNotUnasked(name: string): string | undefined {
   if (name.startsWith('talos') || name === 'dead-node')
     return `it starts real Talos nodes, which only \`npm run bench -- ${name}\` does`;
-  if (name.startsWith('tests')) return `it runs the tests twice, which only \`npm run bench -- ${name}\` does`;
   return name === 'netboot' ? whyNoPlace() : undefined;
 }
