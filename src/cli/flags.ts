@@ -39,6 +39,37 @@ export interface FileFlags {
   readonly file?: string;
 }
 
+export const talosconfigFlags = {
+  talosconfig: {
+    kind: 'parsed',
+    parse: String,
+    brief: 'Read the cluster with this os:admin talosconfig, without a cluster file',
+    optional: true,
+    placeholder: 'FILE',
+  },
+  context: {
+    kind: 'parsed',
+    parse: String,
+    brief: 'With --talosconfig: its context (default: the current one)',
+    optional: true,
+    placeholder: 'NAME',
+  },
+  endpoints: {
+    kind: 'parsed',
+    parse: String,
+    brief: 'With --talosconfig: control planes to ask, instead of its endpoints',
+    optional: true,
+    variadic: ',',
+    placeholder: 'ADDRESS',
+  },
+} as const;
+
+export interface TalosconfigFlags {
+  readonly talosconfig?: string;
+  readonly context?: string;
+  readonly endpoints?: readonly string[];
+}
+
 export const nodeFlag = {
   node: {
     kind: 'parsed',

@@ -11,7 +11,7 @@ import { renderFleet, summaryOf } from './terminal/fleet.ts';
 
 /** Exit codes by severity. The fleet exits with the worst one; an internal error outranks them all. */
 const WORST_FIRST = [130, 1, 4, 3, 5, 2, 0];
-const SINGLE_CLUSTER_FLAGS = ['file', 'node', 'at', 'out', 'plan', 'watch', 'observation'];
+const SINGLE_CLUSTER_FLAGS = ['file', 'talosconfig', 'node', 'at', 'out', 'plan', 'watch', 'observation'];
 const PARALLEL = 8;
 
 interface Call<Flags> {

@@ -66,6 +66,7 @@ const status = z.looseObject({
   observation,
   conditions: z.array(condition),
   causes: z.array(cause).optional(),
+  unread: texts.optional(),
   applications: z.array(z.looseObject({ name: text, url: text.optional(), unready: text.optional() })).optional(),
   unreadyWorkloads: z
     .array(z.looseObject({ kind: text, name: text, ready: z.number(), desired: z.number(), why: text.optional() }))

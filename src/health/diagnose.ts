@@ -22,6 +22,8 @@ import { differencesBeside } from './origin/differences.ts';
 import { cureKey } from './origin/undo.ts';
 import { upgradeEvidence } from './older-reports.ts';
 import { isRepeatedFinding } from './rules/upkeep/plan-finding.ts';
+import { withAccess } from './without-file/commands.ts';
+import { rulesWithoutFile } from './without-file/rules.ts';
 
 export interface Fault {
   readonly rule: string;
@@ -62,7 +64,7 @@ export function diagnose(report: Evidence, rules: readonly Rule[] = RULES): read
     const following = [...roots].flatMap(([one, root]) => (one !== root && group.includes(root) ? one : []));
     const advice = new Map(remediesOf(group).map((remedy) => [remedy, advise(group, remedy)]));
     const differences = differencesBeside(group, evidence);
-    return { ...causeOf(group, following, advice), ...(differences.length > 0 && { differences }) };
+    return { ...causeOf(group, following, advice, evidence), ...(differences.length > 0 && { differences }) };
   });
   const restated = restatedChecks(causes, evidence.conditions);
   const { leaderless = [] } = evidence.kubernetes ?? {};
@@ -106,7 +108,7 @@ function problemsAmong(roots: Roots): readonly Problem[] {
 function findRoots(evidence: Evidence, rules: readonly Rule[]): Roots {
   const { sources = UNLISTED_SOURCES } = evidence;
   const read = new Set<string>(sources);
-  const all = rules
+  const all = (evidence.accessFlags === undefined ? rules : rulesWithoutFile(rules))
     .filter(({ reads = [] }) => reads.every((source) => read.has(source)))
     .flatMap((rule) =>
       (rule.find?.(evidence, matcherOf(rule)) ?? []).map((detection): RuleDetection => ({ ...detection, rule })),
@@ -231,10 +233,18 @@ function faultOf(group: Problem): Fault {
   };
 }
 
-function causeOf(group: Problem, following: readonly RuleDetection[], advice: ReadonlyMap<Remedy, Remedy>): Cause {
+function causeOf(
+  group: Problem,
+  following: readonly RuleDetection[],
+  advice: ReadonlyMap<Remedy, Remedy>,
+  evidence: Evidence,
+): Cause {
   const [{ rule }] = group;
   const { text, commands } = resolveRemedies(
-    group.map(({ node, remedy = rule.remedy }) => ({ node, remedy: advice.get(remedy) ?? remedy })),
+    group.map(({ node, remedy = rule.remedy }) => ({
+      node,
+      remedy: withAccess(advice.get(remedy) ?? remedy, node, evidence),
+    })),
   );
   const fault = faultOf(group);
   const lines = group.flatMap((one) =>

@@ -28,6 +28,8 @@ export interface Evidence {
   readonly vip?: string;
   /** The sources that were read. Reports of earlier releases lack the list. */
   readonly sources?: readonly Source[];
+  /** Present if there is no cluster file: the flags that give `ichor` and `talosctl` access, such as `--talosconfig FILE`. */
+  readonly accessFlags?: readonly string[];
   /** The run that is currently changing the cluster. */
   readonly run?: ActiveRun | undefined;
   /** Absent in a run, and in reports of earlier releases. */
@@ -127,7 +129,7 @@ export interface FileSetting {
   /** `v1alpha1`, `Kind` or `Kind/name` */
   readonly document: string;
   readonly path: string;
-  /** `cluster.yaml:17` */
+  /** `cluster.yaml:17`, or the node's name if there is no cluster file. */
   readonly where: string;
   /** The part of the value that the evidence of a fault quotes. */
   readonly value?: string;
@@ -301,7 +303,8 @@ export interface RunningConfig {
 }
 
 export interface KubernetesEvidence extends Partial<ObjectReadings> {
-  readonly nodes: readonly Pick<KubernetesNode, 'name' | 'conditions' | 'allocatable' | 'kubeletVersion'>[];
+  readonly nodes: readonly (Pick<KubernetesNode, 'name' | 'conditions' | 'allocatable' | 'kubeletVersion'> &
+    Partial<Pick<KubernetesNode, 'internalIps'>>)[];
   /** Pods that are neither ready nor completed. */
   readonly pods: readonly TroubledPod[];
   /** Recent warning events. */

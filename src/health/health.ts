@@ -60,6 +60,9 @@ const HEALTH_CHECKS: readonly HealthCheck[] = [
   volumesReady,
 ];
 
+/** These compare the cluster with its file. */
+const CHECKS_OF_FILE: ReadonlySet<string> = new Set(['image-content', nodeEdited.name]);
+
 const STAGES: readonly ConditionStage[] = ['talos-api', 'kubernetes-api', 'ready', 'parts'];
 
 const PREREQUISITE_CHECKS: ReadonlySet<string> = new Set(
@@ -72,7 +75,9 @@ const PREREQUISITE_CHECKS: ReadonlySet<string> = new Set(
  */
 export async function checkHealth(input: HealthInput): Promise<readonly Condition[]> {
   const conditions: Condition[] = [];
-  const all = [...HEALTH_CHECKS, ...capabilityChecks(input)];
+  const all = [...HEALTH_CHECKS, ...capabilityChecks(input)].filter(
+    ({ name }) => input.cluster.running === undefined || !CHECKS_OF_FILE.has(name),
+  );
   for (const stage of STAGES) {
     const checks = all.filter((check) => check.stage === stage);
     const blocker = conditions.find((condition) => isBlocking(condition, stage, input));

@@ -24,9 +24,13 @@ export const SOURCE_TITLES: Readonly<Record<Source, string>> = {
   probe: 'pod-to-pod traffic, Services and DNS from inside pods (`ichor doctor --probe` tests them)',
 };
 
+export const ONLY_WITH_FILE =
+  'what only a cluster file shows: the intended nodes, versions, images and settings, power and backups';
+
 /** Lists the areas that these sources do not cover. */
-export function notExamined(sources: readonly string[] = UNLISTED_SOURCES): readonly string[] {
+export function notExamined(sources: readonly string[] = UNLISTED_SOURCES, hasFile: boolean = true): readonly string[] {
   return [
+    ...(hasFile ? [] : [ONLY_WITH_FILE]),
     ...Object.entries(SOURCE_TITLES).flatMap(([source, title]) => (sources.includes(source) ? [] : title)),
     'whether your applications work',
   ];

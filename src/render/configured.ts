@@ -10,7 +10,8 @@ import { lintConfigs, lintEachNode } from '../spec/lint/registry.ts';
 import { loadCluster, type LoadOptions, type LoadResult } from '../spec/load.ts';
 import { controlPlanes, type Cluster, type NodeSpec } from '../spec/model.ts';
 import { samplesFor } from '../spec/node-features.ts';
-import type { EffectiveConfig } from '../talos/effective/effective-config.ts';
+import { configValues } from '../talos/config-values.ts';
+import { effectiveConfig, type EffectiveConfig } from '../talos/effective/effective-config.ts';
 import type { SecretsBundle } from '../talos/secrets-bundle.ts';
 import { traceToFeatures, type TracedValue } from './feature-values.ts';
 import { createRenderer, type Renderer } from './renderer.ts';
@@ -32,6 +33,7 @@ export function configFindings(cluster: Cluster): readonly Finding[] {
 
 /** All lint findings of the cluster's file, node by node. */
 export function fileFindings(cluster: Cluster): readonly Finding[] {
+  if (cluster.running !== undefined) return [];
   const cache = renderCacheFor(cluster);
   cache.findings ??= lintEachNode(cache.written, configsOf(cache.written));
   return cache.findings;
@@ -57,7 +59,8 @@ function configsOf(cluster: Cluster): ReadonlyMap<string, EffectiveConfig> {
 /** Returns the node's effective config, or undefined if it cannot be rendered. `verifyNode` reports the cause and its position. */
 export function configOf(cluster: Cluster, node: NodeSpec): EffectiveConfig | undefined {
   const { renderer, configs } = renderCacheFor(cluster);
-  if (!configs.has(node.name)) configs.set(node.name, tryRender(renderer, node));
+  if (!configs.has(node.name))
+    configs.set(node.name, cluster.running === undefined ? tryRender(renderer, node) : runningConfigOf(cluster, node));
   return configs.get(node.name);
 }
 
@@ -115,6 +118,11 @@ function renderCacheFor(cluster: Cluster): RenderCache {
   const work = { written: cluster, renderer, configs: new Map<string, EffectiveConfig | undefined>() };
   renderCaches.set(cluster, work);
   return work;
+}
+
+function runningConfigOf({ running }: Cluster, { name }: NodeSpec): EffectiveConfig | undefined {
+  const text = running?.configOf(name);
+  return text === undefined ? undefined : effectiveConfig(configValues(text) ?? []);
 }
 
 function tryRender(renderer: Renderer, node: NodeSpec): EffectiveConfig | undefined {

@@ -376,10 +376,21 @@ export interface Cluster {
   readonly literal?: readonly string[];
   /** The nodes in cluster file order. The first control plane is the one that is bootstrapped. */
   readonly nodes: readonly NodeSpec[];
+  /** Present if there is no cluster file, and the model describes the nodes as they run. Nothing may be rendered or applied from it. */
+  readonly running?: RunningSource;
   /** The paths of the cluster file and of the layers, patches and values that it includes. */
   filesRead?(): readonly string[];
   /** The origin of the value at a cluster file path, such as `['nodes','cp-1','address']`. */
   originOf(path: readonly (string | number)[]): Origin | undefined;
+}
+
+export interface RunningSource {
+  /** The flags that give `ichor` and `talosctl` access: `--talosconfig FILE`. */
+  readonly flags: readonly string[];
+  /** What could not be read or understood, each with its reason. */
+  readonly unread: readonly string[];
+  /** The node's machine config, with its secrets. Undefined if the node did not answer. */
+  configOf(node: string): string | undefined;
 }
 
 export function controlPlanes<Node extends Pick<NodeSpec, 'role'>>(cluster: {

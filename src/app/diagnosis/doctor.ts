@@ -32,13 +32,24 @@ interface Examination extends ClusterTarget {
 /** Gathers the evidence over separate connections, so that a diagnosis can run during an operation. The bundle is the only secret needed. */
 export async function examine(
   host: Host,
-  { cluster, environment, at, onNode, isProbing = false, isDuringRun = false }: Examination,
+  {
+    cluster,
+    environment,
+    at,
+    onNode,
+    isProbing = false,
+    isDuringRun = false,
+    silences = new Silences(environment.clock),
+  }: Examination,
   opened?: SecretsBundle,
 ): Promise<Evidence> {
   const bundle = opened ?? (await openBundle(host, cluster));
   const { clock } = environment;
   const authority = decodePem(bundle.certs.os.crt);
-  const findings = await readAndCheckTalosconfig(host, { cluster, authority, now: new Date(clock.now()) });
+  const hasFile = cluster.running === undefined;
+  const findings = hasFile
+    ? await readAndCheckTalosconfig(host, { cluster, authority, now: new Date(clock.now()) })
+    : [];
   const probe = {
     name: `ichor-probe-${Buffer.from(host.random.bytes(4)).toString('hex')}`,
     image: podImages(cluster).test,
@@ -46,7 +57,6 @@ export async function examine(
       host.say(`The probe's pods could not be removed (${messageOf(reason)}). They expire in five minutes.`),
   };
   const options = { clock, findings, onSecrets: host.redactor.add, ...(isProbing && { probe }) };
-  const silences = new Silences(clock);
   const session = {
     cluster,
     environment,
@@ -69,7 +79,9 @@ export async function examine(
     const gathered = await gatherEvidence(basics, { ...options, sessions: lifecycle.sessions }, host.signal);
     const costed = await withWipeCosts(gathered, observation, lifecycle.sessions.kubernetes(), host.signal);
     const traced = await withOrigins(costed, { cluster, bundle, sessions: lifecycle.sessions }, host.signal);
-    return isDuringRun ? traced : withChainItems(host, cluster, traced, lifecycle.sessions.kubernetes()?.objects);
+    return isDuringRun || !hasFile
+      ? traced
+      : withChainItems(host, cluster, traced, lifecycle.sessions.kubernetes()?.objects);
   });
   return planCures(host, { cluster, environment, at, bundle, silences, isDuringRun }, examined);
 }
@@ -89,6 +101,7 @@ export async function planCures(
   { cluster, environment, at, bundle, silences, isDuringRun = false }: Examined,
   evidence: Evidence,
 ): Promise<Evidence> {
+  if (cluster.running !== undefined) return evidence;
   const deadline = withDeadline(environment.clock, isDuringRun ? PLANS_MS.duringRun : PLANS_MS.alone, host.signal);
   const quiet = { ...host, signal: deadline.signal, say() {} };
   const session = { cluster, environment, at, bundle, silences, command: 'ichor plan', isJournaled: false };

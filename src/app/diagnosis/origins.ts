@@ -1,6 +1,6 @@
 /** Adds to the evidence what tells where its faults come from. For a cluster without such a fault, it renders and reads nothing. */
 import { messageOf } from '../../base/errors.ts';
-import { optional } from '../../base/record.ts';
+import { isRecord, optional } from '../../base/record.ts';
 import { findProblems } from '../../health/diagnose.ts';
 import type { Evidence, FileSetting } from '../../health/evidence.ts';
 import { readEditedObjects } from '../../health/gather/edited-objects.ts';
@@ -11,7 +11,11 @@ import { INLINE_MANIFESTS } from '../../health/rules/settings.ts';
 import { controlPlaneEvidence, isUp } from '../../health/search.ts';
 import { manifestsIn, objectText, referenceOf } from '../../kubernetes/addons/manifests.ts';
 import { renderInput } from '../../observe/machine-config/render-nodes.ts';
-import { settingsOfFile } from '../../render/provenance.ts';
+import { settingId } from '../../observe/machine-config/diff.ts';
+import { defaultsOf } from '../../observe/machine-config/talos-defaults.ts';
+import { settingLeaves, settingsOfFile } from '../../render/provenance.ts';
+import { plainObject } from '../../spec/import/machine-configs.ts';
+import { textAt } from '../../talos/effective/accessors.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import { sampleOf, samplesFor, secretsOf } from '../../spec/node-features.ts';
 import { variablesIn } from '../../spec/patch-variables.ts';
@@ -45,14 +49,22 @@ function fileSettings(
 ): readonly FileSetting[] {
   const features = samplesFor(cluster);
   const samples = [...variablesIn(features).values(), ...secretsOf(cluster).map(sampleOf)];
-  return settingsOfFile(renderInput(cluster, node, { bundle, features })).flatMap(({ value, where, ...place }) => {
+  const running = cluster.running?.configOf(node.name);
+  const settings =
+    cluster.running === undefined
+      ? settingsOfFile(renderInput(cluster, node, { bundle, features })).map((one) => ({
+          ...one,
+          where: `${one.where.file}:${one.where.line}`,
+        }))
+      : runningSettings(node, running ?? '');
+  return settings.flatMap(({ value, where, ...place }) => {
     const asking = questions.filter(({ patterns }) => patterns.some((pattern) => overlaps(place, pathOf(pattern))));
     const hasSecret = samples.some((sample) => value.includes(sample));
     const isManifest = isInlineManifest(place) && questions.some(({ readsManifests }) => readsManifests);
     if (asking.length === 0 && !hasSecret && !isManifest) return [];
     return {
       ...place,
-      where: `${where.file}:${where.line}`,
+      where,
       ...(hasSecret && { hasSecret }),
       ...(isManifest && { objects: objectsIn(value) }),
       ...optional(
@@ -60,6 +72,23 @@ function fileSettings(
         isInlineManifest(place) ? undefined : quotedPart(asking.map(({ text }) => text).join('\n'), value),
       ),
     };
+  });
+}
+
+/** The settings in which a node's config differs from what Talos generates. */
+function runningSettings(node: NodeSpec, config: string) {
+  const isDefault = defaultsOf(node)(config);
+  return (configValues(config) ?? []).filter(isRecord).flatMap((whole) => {
+    const document = [textAt(whole, 'kind') ?? 'v1alpha1', textAt(whole, 'name') ?? []].flat().join('/');
+    return settingLeaves(plainObject(whole)).flatMap(({ keys, value }) => {
+      const path = keys
+        .map((key) => (typeof key === 'number' ? `[${key}]` : `.${key}`))
+        .join('')
+        .slice(1);
+      const firstEntry = keys.findIndex((key) => typeof key === 'number');
+      const steps = (firstEntry < 0 ? keys : keys.slice(0, firstEntry)).map(String);
+      return isDefault(settingId(document, steps)) ? [] : { document, path, value, where: node.name };
+    });
   });
 }
 

@@ -4,12 +4,11 @@
  */
 import { IchorError } from '../../base/errors.ts';
 import type { Random } from '../../base/system.ts';
-import { futurePatchOf, NEWEST } from '../../catalog/versions.ts';
 import { bundleFromMachineConfig } from '../../secrets/bundle-extract.ts';
 import { secretValuesOf } from '../../secrets/redact.ts';
 import { sampleBundle } from '../../secrets/sample-bundle.ts';
 import type { Change } from '../../spec/import/config-patch.ts';
-import { documentsOfKind, effectiveConfigOf, versionsOf } from '../../spec/import/config-keys.ts';
+import { effectiveConfigOf, versionsOf } from '../../spec/import/config-keys.ts';
 import { configDifferences } from '../../spec/import/differences.ts';
 import { factorOutSharedValues, type FactoredSpec } from '../../spec/import/factored.ts';
 import {
@@ -33,19 +32,18 @@ import {
   type SecretVariable,
 } from '../../spec/import/secret-variables.ts';
 import { isControlledByKey, type Key } from '../../spec/import/settings.ts';
-import { migrateToDocuments } from '../../spec/import/talhelper/early-documents.ts';
 import { specText } from '../../spec/import/write-spec.ts';
 import { loadCluster } from '../../spec/load.ts';
 import type { Cluster } from '../../spec/model.ts';
-import { encodeDocumentsFor, mapDocuments } from '../../talos/documents-text.ts';
+import { encodeDocumentsFor } from '../../talos/documents-text.ts';
 import { isBundleField } from '../../talos/documents/secret-fields.ts';
-import { etcdAsFields } from '../../talos/etcd-documents.ts';
 import { applyPatches } from '../../talos/patch/patch.ts';
 import type { Schematic } from '../../talos/schematic/schematic.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
 import { addonNotes, withAddons, type RunningAddons } from './addons/addon-keys.ts';
 import { withChainFindings, type ChainCheck } from './chain/check.ts';
 import { writeWithChain, type ChainInput } from './chain/propose.ts';
+import { ANY_RELEASE, normalizeConfigFormat } from './config-format.ts';
 import { importedImageKeys, pinnedNotes } from './image-keys.ts';
 import { createFormRenderer } from './nearest-form.ts';
 import { checkedFile, CLUSTER_FILE, comparison, type FileCheck, type ImportReport } from './report.ts';
@@ -245,17 +243,6 @@ async function writtenFiles(
   const all = [checked.text, ...files.values()].join('\n');
   return { ...checked, files, notes: [...renovateNotes(all, sources), ...exposedSecretNotes(all, encryptedValues)] };
 }
-
-/** Normalises the config format. Generators that predate Talos 1.14 mixed its new documents with legacy fields. */
-function normalizeConfigFormat(given: MachineConfig): MachineConfig {
-  const config = { ...given, documents: mapDocuments(given.documents, etcdAsFields) };
-  const has = (kind: string): boolean => documentsOfKind(config, kind).length > 0;
-  if (has('KubeClusterConfig') || !has('KubeNetworkConfig')) return config;
-  return { ...config, documents: migrateToDocuments(config.documents, ANY_RELEASE) };
-}
-
-/** A Talos version whose codec accepts the documents of every release. */
-const ANY_RELEASE = futurePatchOf(NEWEST.minor);
 
 function extractBundle(configs: readonly MachineConfig[]): ConfigsImport['bundle'] {
   let missing = 'no control plane config was found';

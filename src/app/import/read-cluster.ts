@@ -1,91 +1,117 @@
-/**
- * Finds and reads every node of a running cluster, starting from a talosconfig. Talos discovery, etcd and Kubernetes each list nodes. All three
- * are queried, because any of them may be disabled or down.
- */
+/** Finds and reads every node of a running cluster, starting from a talosconfig. */
 import { IchorError, messageOf } from '../../base/errors.ts';
-import type { Random } from '../../base/system.ts';
-import { futurePatchOf, NEWEST } from '../../catalog/versions.ts';
-import type { KubernetesConnector, KubernetesSession } from '../../kubernetes/port.ts';
+import { createLimiter } from '../../observe/discovery/concurrency-limit.ts';
 import { inspectCertificate } from '../../pki/inspect.ts';
-import { issueKubernetesClientCertificate } from '../../pki/issue.ts';
-import { bundleFromMachineConfig } from '../../secrets/bundle-extract.ts';
-import { decodePair, decodePem } from '../../secrets/bundle.ts';
 import { effectiveConfigOf } from '../../spec/import/config-keys.ts';
 import type { MachineConfig } from '../../spec/import/machine-configs.ts';
 import type { ImportNote } from '../../spec/import/note.ts';
-import { hostOfUrl, parseIp } from '../../spec/ip.ts';
 import { isTalosError } from '../../talos-api/errors.ts';
-import {
-  TALOS_API_PORT,
-  type TalosConnector,
-  type TalosCredentials,
-  type TalosNodeSession,
-  type TalosTarget,
-} from '../../talos-api/port.ts';
-import { readAll } from '../../talos-api/resources/kind.ts';
-import { memberKind } from '../../talos-api/resources/members.ts';
-import { encodeDocumentsFor } from '../../talos/documents-text.ts';
+import type { TalosTarget } from '../../talos-api/port.ts';
 import type { RunningAddons } from './addons/addon-keys.ts';
 import { readAddons } from './addons/read-addons.ts';
+import { parseTalosTarget, withKubernetes, withTalosSession, type ClusterAccess } from './cluster-access.ts';
 import type { ConfigsInput } from './from-configs.ts';
+import {
+  listDiscoveryMembers,
+  listRegisteredNodes,
+  type ListedNode,
+  type ReachedNode,
+  type UnreadList,
+} from './list-nodes.ts';
 import { readNode, type RunningNode } from './read-node.ts';
 import { schematicEntries } from './schematics.ts';
 
-export interface ClusterAccess {
-  readonly talos: TalosConnector;
-  readonly kubernetes: KubernetesConnector;
-  readonly credentials: TalosCredentials;
-  /** `HOST` or `HOST:PORT`, as in a talosconfig. */
-  readonly endpoints: readonly string[];
-  /** Nodes to read in addition to those that the cluster lists. */
-  readonly nodes: readonly string[];
-  /** If true, an unreachable node is skipped with a note instead of failing the import. */
-  readonly skipsUnreachable: boolean;
-  /** Names a file of the user that gives access without the talosconfig, with its commands. */
-  readonly otherWayIn?: () => string | undefined;
-  readonly now: Date;
-  readonly random: Random;
-  readonly signal: AbortSignal;
+export interface SilentNode extends ListedNode {
+  readonly why: string;
 }
 
-/** A node as listed by discovery, etcd, Kubernetes or the user. */
-interface ListedNode {
-  readonly name: string;
-  readonly addresses: readonly string[];
+export interface Survey {
+  /** The first one has answered at an endpoint. */
+  readonly nodes: readonly [ReachedNode, ...ReachedNode[]];
+  /** Those without a role are named only by the user or the talosconfig. They may be load balancers or removed nodes. */
+  readonly silent: readonly SilentNode[];
+  readonly unread: readonly UnreadList[];
 }
 
 const PARALLEL = 16;
 
 export async function readCluster(access: ClusterAccess): Promise<Omit<ConfigsInput, 'paths'>> {
-  const entry = await readFirstReachableNode(access);
-  const nodes = [entry.node];
-  const failures = new Map<ListedNode, string>();
-  const notes: ImportNote[] = [];
-  const readOthers = async (named: readonly ListedNode[]): Promise<void> => {
-    const fresh = distinctNodes(named).filter(
-      (one) =>
-        !nodes.some((node) => isSameNode(one, toListedNode(node))) &&
-        ![...failures.keys()].some((other) => isSameNode(one, other)),
-    );
-    for (const [one, found] of await tryReadNodes(access, fresh, entry.target)) {
-      if (typeof found === 'string') failures.set(one, found);
-      else if (!nodes.some((node) => isSameNode(toListedNode(found), toListedNode(node)))) nodes.push(found);
-    }
-  };
-  const hosts = [...access.endpoints.map((text) => parseTalosTarget(text).host), ...access.nodes];
-  await readOthers(
-    await withTalosSession(access, entry.target, undefined, (session) => listDiscoveryMembers(session, access)),
-  );
-  const plane = nodes.find(({ config }) => config.role === 'controlplane');
-  if (plane !== undefined) await readOthers(await listRegisteredNodes(access, { plane, entry: entry.target }, notes));
-  const listed = new Set(failures.keys());
-  await readOthers(hosts.map((host) => ({ name: host, addresses: [host] })));
-  // Ignore unreachable hosts that only the talosconfig lists: they may be load balancers or removed nodes.
-  const missing = [...failures].filter(([one]) => listed.has(one) || access.nodes.includes(one.name));
+  const { nodes, silent, unread } = await surveyCluster(access);
+  const missing = silent.filter(({ role, name }) => role !== undefined || access.nodes.includes(name));
+  const notes = unread.map(({ place, why }): ImportNote => ({
+    kind: 'check',
+    place,
+    what: 'its list of nodes',
+    reason: `it could not be read (${why}). If a node is missing from the cluster file, add it with --nodes`,
+  }));
   return {
     ...toConfigsInput(nodes, [...notes, ...missingNotes(missing, access)]),
     addons: await readRunningAddons(access, nodes),
   };
+}
+
+export async function surveyCluster(access: ClusterAccess): Promise<Survey> {
+  const entry = await readFirstReachableNode(access);
+  const nodes: [ReachedNode, ...ReachedNode[]] = [entry];
+  let silent: readonly SilentNode[] = [];
+  const { vips } = effectiveConfigOf(entry.config);
+  const isUnread = (one: ListedNode): boolean => !nodes.some((node) => isSameNode(one, toListedNode(node)));
+  const limit = createLimiter(PARALLEL);
+  const read = async (one: ListedNode): Promise<ReachedNode | SilentNode> => {
+    const known = silent.find((other) => isSameNode(one, other));
+    // One list may have a node's old address, and another its new one.
+    const untried = one.addresses.filter((ip) => known?.addresses.includes(ip) !== true);
+    const found =
+      known !== undefined && untried.length === 0 ? known.why : await tryReadNode(access, untried, entry.target);
+    return typeof found === 'string' ? { ...one, why: found } : found;
+  };
+  const readOthers = async (named: readonly ListedNode[]): Promise<void> => {
+    // A VIP leads to whichever node holds it now.
+    const own = named.map((one) => ({ ...one, addresses: one.addresses.filter((ip) => !vips.includes(ip)) }));
+    const fresh = merged(own.filter(({ name }) => !vips.includes(name)).filter(isUnread));
+    const answers = await Promise.all(fresh.map((one) => limit.run(() => read(one))));
+    for (const found of answers) if ('config' in found && isUnread(toListedNode(found))) nodes.push(found);
+    silent = merged([...silent, ...answers.flatMap((one) => ('why' in one ? one : []))]).filter(isUnread);
+  };
+  const planes = (): readonly ReachedNode[] => nodes.filter(({ config }) => config.role === 'controlplane');
+  const hosts = [...access.endpoints, ...access.nodes].map((text) => parseTalosTarget(text).host);
+  const readHosts = (): Promise<void> =>
+    readOthers(hosts.filter((host) => host !== entry.target.host).map((host) => ({ name: host, addresses: [host] })));
+  await readOthers(await listDiscoveryMembers(access, entry));
+  if (planes().length === 0) await readHosts();
+  const asked = planes().length;
+  let registered = await listRegisteredNodes(access, planes());
+  await readOthers(registered.nodes);
+  await readHosts();
+  if (registered.unread.length > 0 && planes().length > asked) {
+    const before = registered.unread;
+    registered = await listRegisteredNodes(access, planes().slice(asked));
+    await readOthers(registered.nodes);
+    const { unread } = registered;
+    return { nodes, silent, unread: before.filter(({ place }) => unread.some((one) => one.place === place)) };
+  }
+  return { nodes, silent, unread: registered.unread };
+}
+
+/** Joins the entries of one machine. The first keeps its name, and the addresses of later lists come first, since discovery has all of them. */
+function merged<Node extends ListedNode>(all: readonly Node[]): readonly Node[] {
+  const machines: Node[] = [];
+  for (const one of all) {
+    const known = machines.find((other) => isSameNode(one, other));
+    if (known === undefined) machines.push(one);
+    else
+      machines[machines.indexOf(known)] = {
+        ...known,
+        name: known.addresses.includes(known.name) ? one.name : known.name,
+        addresses: [
+          ...new Set(
+            one.role === undefined ? [...known.addresses, ...one.addresses] : [...one.addresses, ...known.addresses],
+          ),
+        ],
+        role: one.role === 'controlplane' ? one.role : (known.role ?? one.role),
+      };
+  }
+  return machines;
 }
 
 /**
@@ -126,40 +152,31 @@ function isSameNode(one: ListedNode, other: ListedNode): boolean {
   return one.name === other.name || one.addresses.some((ip) => other.addresses.includes(ip));
 }
 
-function distinctNodes(named: readonly ListedNode[]): readonly ListedNode[] {
-  return named.filter((one, index) => named.findIndex((other) => one.name === other.name) === index);
+function readAt(access: ClusterAccess, target: TalosTarget, via: TalosTarget | undefined): Promise<ReachedNode> {
+  const options = { signal: access.signal, takesTriedConfig: access.diagnosis !== undefined };
+  return withTalosSession(access, target, via, async (session) => ({
+    ...(await readNode(session, options)),
+    target,
+    via,
+  }));
 }
 
-function parseTalosTarget(text: string): TalosTarget {
-  const [, bracketed, plain, port] = /^(?:\w+:\/\/)?(?:\[(.+)\]|([^:]+))(?::(\d+))?$/.exec(text) ?? [];
-  const host = parseIp(text) === undefined ? (bracketed ?? plain ?? text) : text;
-  return { node: host, host, port: port === undefined ? TALOS_API_PORT : Number(port) };
+/** A diagnosis begins with the endpoint that answers first. If none answers quickly, only the first gets more time. */
+async function entriesInOrder({ endpoints, nodes, diagnosis }: ClusterAccess) {
+  const targets = [...endpoints, ...nodes].map(parseTalosTarget);
+  if (diagnosis === undefined || targets.length === 0) return { targets };
+  const endpoint = await diagnosis.firstAnswering(endpoints.map(parseTalosTarget));
+  const first = typeof endpoint === 'string' ? await diagnosis.firstAnswering(targets) : endpoint;
+  if (typeof first === 'string') return { targets: targets.slice(0, 1), silence: first };
+  return { targets: [first, ...targets.filter(({ host }) => host !== first.host)] };
 }
 
-async function withTalosSession<T>(
-  access: ClusterAccess,
-  target: TalosTarget,
-  via: TalosTarget | undefined,
-  task: (session: TalosNodeSession) => Promise<T>,
-): Promise<T> {
-  const session = access.talos.secure(target, access.credentials, via === undefined ? {} : { via });
-  try {
-    return await task(session);
-  } finally {
-    session.close();
-  }
-}
-
-async function readFirstReachableNode(
-  access: ClusterAccess,
-): Promise<{ readonly target: TalosTarget; readonly node: RunningNode }> {
+async function readFirstReachableNode(access: ClusterAccess): Promise<ReachedNode> {
   const reasons: IchorError[] = [];
-  for (const target of [...access.endpoints, ...access.nodes].map(parseTalosTarget)) {
+  const { targets, silence } = await entriesInOrder(access);
+  for (const target of targets) {
     try {
-      return {
-        target,
-        node: await withTalosSession(access, target, undefined, (session) => readNode(session, access)),
-      };
+      return await readAt(access, target, undefined);
     } catch (reason) {
       if (isTalosError(reason, 'permission-denied'))
         throw new IchorError(
@@ -192,38 +209,28 @@ async function readFirstReachableNode(
         cause: first,
       },
     );
-  throw new IchorError(first.code, `no endpoint answers: ${reasons.map(messageOf).join('; ')}`, {
+  throw new IchorError(first.code, `no endpoint answers: ${silence ?? reasons.map(messageOf).join('; ')}`, {
     hint: first.hint ?? 'Pass the address of a control plane with --endpoints.',
   });
-}
-
-async function tryReadNodes(
-  access: ClusterAccess,
-  all: readonly ListedNode[],
-  entry: TalosTarget,
-): Promise<ReadonlyMap<ListedNode, RunningNode | string>> {
-  const found = new Map<ListedNode, RunningNode | string>();
-  const waiting = all.values();
-  const work = async (): Promise<void> => {
-    for (const one of waiting) found.set(one, await tryReadNode(access, one, entry));
-  };
-  await Promise.all(Array.from({ length: PARALLEL }, work));
-  return found;
 }
 
 /** Reads a node directly, then through the endpoint as talosctl does. Returns the error message if both fail. */
 async function tryReadNode(
   access: ClusterAccess,
-  { addresses }: ListedNode,
+  addresses: readonly string[],
   entry: TalosTarget,
-): Promise<RunningNode | string> {
+): Promise<ReachedNode | string> {
   const reasons: string[] = [];
-  for (const via of [undefined, entry]) {
-    for (const target of addresses.map(parseTalosTarget)) {
+  const all = addresses.map(parseTalosTarget);
+  for (const via of all.length === 0 ? [] : [undefined, entry]) {
+    const first = await access.diagnosis?.firstAnswering(all, via);
+    if (typeof first === 'string') reasons.push(first);
+    for (const target of first === undefined ? all : typeof first === 'string' ? [] : [first]) {
       try {
-        return await withTalosSession(access, target, via, (session) => readNode(session, access));
+        return await readAt(access, target, via);
       } catch (reason) {
-        if (!isTalosError(reason) || access.signal.aborted) throw reason;
+        const isExpected = access.diagnosis === undefined ? isTalosError(reason) : reason instanceof IchorError;
+        if (!isExpected || access.signal.aborted) throw reason;
         reasons.push(messageOf(reason));
       }
     }
@@ -231,94 +238,16 @@ async function tryReadNode(
   return reasons[0] ?? 'it has no address';
 }
 
-/** Lists the nodes known to Talos cluster discovery. Empty if discovery is disabled. */
-async function listDiscoveryMembers(session: TalosNodeSession, access: ClusterAccess): Promise<readonly ListedNode[]> {
-  const all = await readAll(session, memberKind, access);
-  return all.map(({ hostname, addresses }) => ({ name: hostname.split('.')[0] ?? hostname, addresses }));
-}
-
-/** Lists etcd members and Kubernetes Nodes. Adds a note if either list cannot be read. */
-async function listRegisteredNodes(
-  access: ClusterAccess,
-  { plane, entry }: { readonly plane: RunningNode; readonly entry: TalosTarget },
-  notes: ImportNote[],
-): Promise<readonly ListedNode[]> {
-  const target = parseTalosTarget(plane.config.address ?? entry.host);
-  const etcd = async (): Promise<readonly ListedNode[]> => {
-    const list = await withTalosSession(access, target, target.host === entry.host ? undefined : entry, (session) =>
-      session.etcdMemberList({}, access),
-    );
-    return list.map(({ hostname, peerUrls }) => ({
-      name: hostname || (peerUrls[0] ?? ''),
-      addresses: peerUrls.map(hostOfUrl),
-    }));
-  };
-  const sources = [
-    ['Kubernetes', () => kubernetesNodes(access, plane.config)],
-    ['etcd', etcd],
-  ] as const;
-  const found = await Promise.all(
-    sources.map(([place, ask]) =>
-      ask().catch((reason: unknown) => {
-        if (!(reason instanceof IchorError) || access.signal.aborted) throw reason;
-        notes.push({
-          kind: 'check',
-          place,
-          what: 'its list of nodes',
-          reason: `it could not be read (${reason.message}). If a node is missing from the cluster file, add it with --nodes`,
-        });
-        return [];
-      }),
-    ),
-  );
-  return found.flat();
-}
-
-async function kubernetesNodes(access: ClusterAccess, plane: MachineConfig): Promise<readonly ListedNode[]> {
-  const all = await withKubernetes(access, plane, (session) => session.nodes({ signal: access.signal }));
-  return all
-    .filter(({ osImage = 'Talos' }) => osImage.startsWith('Talos'))
-    .map(({ name, internalIps }) => ({ name, addresses: internalIps }));
-}
-
-async function withKubernetes<T>(
-  access: ClusterAccess,
-  plane: MachineConfig,
-  task: (session: KubernetesSession) => Promise<T>,
-): Promise<T> {
-  const extraction = bundleFromMachineConfig(
-    encodeDocumentsFor(plane.documents, futurePatchOf(NEWEST.minor)),
-    plane.file,
-  );
-  if (extraction.kind !== 'bundle') throw new IchorError('failed', extraction.explanation);
-  const authority = extraction.bundle.certs.k8s;
-  const { crt, key } = await issueKubernetesClientCertificate(decodePair(authority), {
-    now: access.now,
-    random: access.random,
-    ttlMs: 15 * 60_000,
-  });
-  const target = { host: plane.address ?? '', port: effectiveConfigOf(plane).kubernetes.apiPort };
-  const session = access.kubernetes.connect(target, { caPem: decodePem(authority.crt), certPem: crt, keyPem: key });
-  try {
-    return await task(session);
-  } finally {
-    session.close();
-  }
-}
-
-function missingNotes(
-  missing: readonly (readonly [ListedNode, string])[],
-  { skipsUnreachable }: ClusterAccess,
-): readonly ImportNote[] {
+function missingNotes(missing: readonly SilentNode[], { skipsUnreachable }: ClusterAccess): readonly ImportNote[] {
   if (missing.length > 0 && !skipsUnreachable)
     throw new IchorError(
       'unreachable',
-      `not every node answers:${missing.map(([{ name }, why]) => `\n  ${name}: ${why}`).join('')}`,
+      `not every node answers:${missing.map(({ name, why }) => `\n  ${name}: ${why}`).join('')}`,
       {
         hint: 'Nothing was written. Bring these nodes back online, or omit them with --skip-unreachable.',
       },
     );
-  return missing.map(([{ name }, why]) => ({
+  return missing.map(({ name, why }) => ({
     kind: 'lost',
     place: name,
     what: 'the node',
@@ -326,7 +255,10 @@ function missingNotes(
   }));
 }
 
-function toConfigsInput(found: readonly RunningNode[], notes: readonly ImportNote[]): Omit<ConfigsInput, 'paths'> {
+export function toConfigsInput(
+  found: readonly RunningNode[],
+  notes: readonly ImportNote[],
+): Omit<ConfigsInput, 'paths'> {
   const order = new Intl.Collator('en', { numeric: true });
   const nodes = found.toSorted(
     (left, right) => order.compare(left.config.role, right.config.role) || order.compare(left.hostname, right.hostname),

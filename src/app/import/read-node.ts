@@ -18,6 +18,10 @@ import { diskIdentity } from '../../images/disks/identity.ts';
 
 export interface RunningNode {
   readonly config: MachineConfig;
+  /** The config as the node has it. */
+  readonly text: string;
+  /** The config for its next boot, which may have other secrets. */
+  readonly storedText: string;
   readonly hostname: string;
   /** The node's global IPs, without prefix length. Used to recognise a node that is listed twice. */
   readonly addresses: readonly string[];
@@ -27,7 +31,12 @@ export interface RunningNode {
   readonly isStaged: boolean;
 }
 
-export async function readNode(session: TalosNodeSession, options: CallOptions): Promise<RunningNode> {
+interface ReadOptions extends CallOptions {
+  /** By default, a config in try mode is refused. */
+  readonly takesTriedConfig?: boolean;
+}
+
+export async function readNode(session: TalosNodeSession, options: ReadOptions): Promise<RunningNode> {
   const { host } = session.target;
   const { active, persistent = active } = await readNodeConfigs(session, options);
   const [written] = configsIn({ file: host, text: active.text });
@@ -71,6 +80,8 @@ export async function readNode(session: TalosNodeSession, options: CallOptions):
   };
   return {
     config: { ...written, file: facts.name ?? host, address: own === undefined ? host : ipOf(own.address), facts },
+    text: active.text,
+    storedText: persistent.text,
     hostname: name?.hostname ?? host,
     addresses: addresses.filter(({ scope }) => scope === 'global').map(({ address }) => ipOf(address)),
     schematic: image.schematic?.yaml,
@@ -78,14 +89,14 @@ export async function readNode(session: TalosNodeSession, options: CallOptions):
   };
 }
 
-async function readNodeConfigs(session: TalosNodeSession, options: CallOptions) {
+async function readNodeConfigs(session: TalosNodeSession, options: ReadOptions) {
   const { host } = session.target;
   const nodeConfigs = await readActiveAndStoredConfigs(session, options);
   if (nodeConfigs === undefined)
     throw new IchorError('failed', `${host} runs no machine config`, {
       hint: 'The machine has not joined a cluster yet.',
     });
-  if (isInTryMode(nodeConfigs))
+  if (options.takesTriedConfig !== true && isInTryMode(nodeConfigs))
     throw new IchorError('refused', `${host} is running a temporary config in try mode`, {
       hint: 'Nothing was written. Import again once the node has left try mode.',
     });

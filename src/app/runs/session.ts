@@ -175,8 +175,8 @@ function bundleDeps(
   if ('draft' in bundle || isThrowaway === true) return { hasNewSecrets: true };
   return {
     hasNewSecrets: false,
-    bundle,
-    findBundleCopy: () => newestBundleCopy(request),
+    // A bundle that comes from a node needs no comparison with the nodes.
+    ...(request.cluster.running === undefined && { bundle, findBundleCopy: () => newestBundleCopy(request) }),
     readUpkeep: (observation, signal) => readUpkeep({ ...host, signal }, { ...request, bundle }, observation),
   };
 }
@@ -188,6 +188,7 @@ async function configsOf(
   resolver: SecretResolver,
 ): Promise<Pick<LifecycleDeps, 'rendered' | 'secretsMade' | 'variables'>> {
   const { cluster, bundle } = request;
+  if (cluster.running !== undefined) return { rendered: runningConfigs(cluster), variables: [] };
   // Simulated machines get no real secret.
   const usesSamples =
     request.environment.simulated !== undefined || request.isThrowaway === true || request.configs === 'samples';
@@ -217,6 +218,10 @@ async function configsOf(
   // Avoid an unhandled rejection. The step that sends a config reports the failure.
   secretsMade.catch(() => undefined);
   return { rendered, variables, secretsMade };
+}
+
+function runningConfigs({ nodes, running }: Cluster): ReadonlyMap<string, WantedConfig> {
+  return new Map(nodes.map(({ name }) => [name, { config: running?.configOf(name) ?? '', followsNode: true }]));
 }
 
 /**

@@ -9,12 +9,11 @@ import { findNetbootSymptomsInMessage } from '../../catalog/netboot-symptoms.ts'
 import { diagnose, explain } from '../../health/diagnose.ts';
 import type { Evidence } from '../../health/evidence.ts';
 import { COMPUTER } from '../../health/messages/signs.ts';
-import { requireCluster } from '../cluster-file.ts';
+import { openExaminedCluster } from '../cluster/examined-cluster.ts';
 import type { IchorContext } from '../context.ts';
 import { Exit } from '../failure.ts';
 import { stdoutColours, printJson, printProse, say, writeJsonFile } from '../output.ts';
 import { renderDiagnosis, renderRule, renderSymptom } from '../terminal/diagnosis.ts';
-import { openEnvironment } from '../world.ts';
 import type { DoctorFlags } from './doctor.ts';
 import { notExamined } from '../../health/sources.ts';
 import { remedyText } from '../../health/remedy.ts';
@@ -27,6 +26,10 @@ export async function runDoctor(this: IchorContext, flags: DoctorFlags, ...words
       '--probe tests a running cluster, so it cannot be combined with a message or --from',
       { hint: 'Run `ichor doctor --probe`.' },
     );
+  if (flags.talosconfig !== undefined && flags.from !== undefined)
+    throw new IchorError('invalid-input', '--from reads a report, so it cannot be combined with --talosconfig', {
+      hint: 'Specify only one of them.',
+    });
   if (words.length > 0) return explainText(this, flags, words.join(' '));
   const examined =
     flags.from === undefined
@@ -48,17 +51,14 @@ export async function runDoctor(this: IchorContext, flags: DoctorFlags, ...words
   if (causes.some(({ severity }) => severity === 'error')) throw new Exit(3);
 }
 
-async function gatherEvidence(context: IchorContext, flags: DoctorFlags): Promise<Evidence> {
-  const cluster = await requireCluster(context, flags.file);
-  const environment = openEnvironment(context, flags);
-  const early = new EarlyNodes(context, cluster, environment.clock);
-  return examine(early.context, {
-    cluster,
-    environment,
-    at: flags.at,
-    isProbing: flags.probe,
-    onNode: (seen) => early.add(seen),
-  }).finally(() => early.end());
+async function gatherEvidence(given: IchorContext, flags: DoctorFlags): Promise<Evidence> {
+  const { context, bundle, ...opened } = await openExaminedCluster(given, flags);
+  const early = new EarlyNodes(context, opened.cluster, opened.environment.clock);
+  return examine(
+    early.context,
+    { ...opened, at: flags.at, isProbing: flags.probe, onNode: (seen) => early.add(seen) },
+    bundle,
+  ).finally(() => early.end());
 }
 
 const MAX_BYTES = 256 * 2 ** 20;
@@ -66,7 +66,7 @@ const MAX_BYTES = 256 * 2 ** 20;
 function diagnoseAndRender(context: IchorContext, evidence: Evidence) {
   const causes = diagnose(evidence);
   const text = renderDiagnosis(evidence, causes, stdoutColours(context));
-  return { evidence, causes, text, skipped: notExamined(evidence.sources) };
+  return { evidence, causes, text, skipped: notExamined(evidence.sources, evidence.accessFlags === undefined) };
 }
 
 /** Diagnoses an untrusted report. It needs no deep validation: the rules are pure, so a wrong type can only make them throw. */

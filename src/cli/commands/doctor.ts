@@ -3,7 +3,16 @@ import { buildCommand, buildRouteMap } from '@stricli/core';
 import { BRIEFS } from '../commands.ts';
 import type { IchorContext } from '../context.ts';
 import { docsOf } from '../docs.ts';
-import { fileFlag, outputFlag, worldFlag, type FileFlags, type OutputFlags, type WorldFlags } from '../flags.ts';
+import {
+  fileFlag,
+  outputFlag,
+  talosconfigFlags,
+  worldFlag,
+  type FileFlags,
+  type OutputFlags,
+  type TalosconfigFlags,
+  type WorldFlags,
+} from '../flags.ts';
 
 export interface DoctorNetbootFlags extends FileFlags, OutputFlags {
   readonly listen?: string;
@@ -39,7 +48,7 @@ const netboot = buildCommand<DoctorNetbootFlags, string[], IchorContext>({
   ),
 });
 
-export interface DoctorFlags extends FileFlags, OutputFlags, WorldFlags {
+export interface DoctorFlags extends FileFlags, TalosconfigFlags, OutputFlags, WorldFlags {
   readonly report?: string;
   readonly from?: string;
   readonly probe?: boolean;
@@ -50,6 +59,7 @@ const cluster = buildCommand<DoctorFlags, string[], IchorContext>({
   parameters: {
     flags: {
       ...fileFlag,
+      ...talosconfigFlags,
       probe: {
         kind: 'boolean',
         brief: 'Also test pod traffic, Services and DNS with short-lived pods',
@@ -82,6 +92,7 @@ const cluster = buildCommand<DoctorFlags, string[], IchorContext>({
   docs: docsOf(
     'Find out what is wrong with the cluster, why, and what fixes it (the default)',
     'Reads services, logs, network, disks, etcd and pods, even while Kubernetes or etcd is down. Without --probe it changes nothing.',
+    'With --talosconfig it needs no cluster file and no key.',
     'Pass an error message to get an explanation; this needs no cluster.',
     'Exit code 0: no problem, or only warnings. 3: a problem.',
   ),

@@ -7,10 +7,8 @@ import { IchorError } from '../../base/errors.ts';
 import { counted } from '../../base/plural.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { wallClock } from '../../base/system.ts';
-import { readTextFile } from '../../base/text-file.ts';
 import { createSocketKubernetesConnector } from '../../kubernetes/sockets.ts';
 import { decodePem } from '../../secrets/bundle.ts';
-import { parseTalosconfig, talosconfigPath, type TalosContext } from '../../secrets/talosconfig.ts';
 import { apiOf } from '../../spec/assemble-virtual-machine.ts';
 import { proxmox as proxmoxSchema } from '../../spec/schema/proxmox.ts';
 import type { ProxmoxApi } from '../../spec/virtual-machine.ts';
@@ -22,9 +20,8 @@ import { DEFAULT_SECRETS, refuseUnwritable, writeImport } from './import-configs
 import { endImport, clusterFileFolder } from './import-output.ts';
 import type { ImportClusterFlags } from './import.ts';
 import { resolverOf } from '../../app/credentials/references.ts';
-import { readAs, wayInFrom } from '../../app/project/other-files.ts';
-import { TALOSCONFIG_KIND } from '../../spec/other-file.ts';
-import { existsSync } from 'node:fs';
+import { wayInFrom } from '../../app/project/other-files.ts';
+import { readTalosContext } from '../../app/import/talos-context.ts';
 
 export async function runImportCluster(this: IchorContext, given: ImportClusterFlags): Promise<void> {
   const { to = defaultFile(this.cwd) } = given;
@@ -74,29 +71,4 @@ function proxmoxApiOf({ proxmox: url, proxmoxFingerprint: fingerprint }: ImportC
     'invalid-input',
     `--proxmox${issue?.path[0] === 'url' ? '' : '-fingerprint'}: ${issue?.message}`,
   );
-}
-
-function readTalosContext(context: IchorContext, flags: ImportClusterFlags): Promise<TalosContext> {
-  const file = talosconfigPath(context.env, flags.talosconfig);
-  if (!existsSync(resolve(context.cwd, file)))
-    throw new IchorError('not-found', `there is no talosconfig ${file}`, {
-      hint:
-        wayInFrom(context.cwd, '.') ??
-        'Pass an admin talosconfig with --talosconfig. If you have only other files of the cluster, `ichor check FILE` says how to go on with each.',
-    });
-  return readAs(context.cwd, file, TALOSCONFIG_KIND, () => chosenContext(context, flags, file));
-}
-
-function chosenContext(context: IchorContext, flags: ImportClusterFlags, file: string): TalosContext {
-  const talosconfig = parseTalosconfig(readTextFile(resolve(context.cwd, file), file), file);
-  const name = flags.context ?? talosconfig.context;
-  const found = talosconfig.contexts.get(name);
-  if (found !== undefined) return found;
-  const names = [...talosconfig.contexts.keys()];
-  throw new IchorError('not-found', `${file} has no context ${JSON.stringify(name)} with a client certificate`, {
-    hint:
-      names.length === 0
-        ? 'Omni’s talosconfigs have no client certificate; `omnictl talosconfig --break-glass` gives one.'
-        : `Choose one with --context: ${names.join(', ')}.`,
-  });
 }

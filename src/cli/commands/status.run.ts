@@ -7,8 +7,8 @@ import type { Lifecycle } from '../../lifecycle/lifecycle.ts';
 import type { Timelines } from '../../netboot/boot/timeline.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import type { IchorContext } from '../context.ts';
-import { requireCluster } from '../cluster-file.ts';
-import { openBundle } from '../../app/credentials/secrets.ts';
+import { IchorError } from '../../base/errors.ts';
+import { openExaminedCluster } from '../cluster/examined-cluster.ts';
 import { openLifecycle } from '../../app/runs/session.ts';
 import { Exit } from '../failure.ts';
 import { columnsOf, stdoutColours, printProse, printJson, clearScreen, printJsonLine } from '../output.ts';
@@ -17,7 +17,6 @@ import { renderBoots } from '../terminal/boots.ts';
 import { writeObservationFile } from '../observation-file.ts';
 import { renderPresentDisks } from '../terminal/disks.ts';
 import { renderStatusScreen } from '../terminal/status-screen.ts';
-import { openEnvironment } from '../world.ts';
 import type { StatusFlags } from './status.ts';
 import { toPublished } from '../../observe/inventory/published.ts';
 import { selectNodes } from '../../app/project/cluster-file.ts';
@@ -25,17 +24,21 @@ import type { Cause } from '../../health/diagnose.ts';
 import type { Evidence } from '../../health/evidence.ts';
 import { isHealthy } from '../../health/health.ts';
 import { findFullVolumes } from '../../app/nodes/full-volumes.ts';
-import { Silences } from '../../observe/discovery/silences.ts';
 import { EarlyNodes } from '../terminal/early-nodes.ts';
 import { listApplications } from '../../lifecycle/add-ons/index.ts';
 
 export async function runStatus(this: IchorContext, flags: StatusFlags): Promise<void> {
-  const cluster = await requireCluster(this, flags.file);
+  if (flags.talosconfig !== undefined && flags.out !== undefined)
+    throw new IchorError(
+      'invalid-input',
+      '--out saves the state for a cluster file, so it cannot be combined with --talosconfig',
+      {
+        hint: 'To save what the nodes report, run `ichor doctor --talosconfig FILE --report FILE`.',
+      },
+    );
+  const { context, cluster, environment, bundle, silences } = await openExaminedCluster(this, flags);
   const nodes = selectNodes(cluster, flags.node);
-  const environment = openEnvironment(this, flags);
-  const bundle = await openBundle(this, cluster);
-  const silences = new Silences(environment.clock);
-  const early = new EarlyNodes(this, cluster, environment.clock);
+  const early = new EarlyNodes(context, cluster, environment.clock);
   const lifecycle = await openLifecycle(early.context, {
     cluster,
     bundle,
@@ -43,6 +46,7 @@ export async function runStatus(this: IchorContext, flags: StatusFlags): Promise
     command: 'ichor status',
     at: flags.at,
     skipsGit: true,
+    ...(cluster.running && { isJournaled: false }),
     silences,
     onNode: (seen) => early.add(seen),
   });
@@ -123,6 +127,7 @@ async function show(
       observation: seen,
       conditions,
       causes,
+      ...(cluster.running && { unread: cluster.running.unread }),
       ...(unreadyWorkloads.length > 0 && { unreadyWorkloads }),
       ...(applications.length > 0 && { applications }),
       ...(ofNodes.size > 0 && { boots: [...ofNodes.values()] }),

@@ -8,14 +8,16 @@ import {
   fileFlag,
   nodeFlag,
   outputFlag,
+  talosconfigFlags,
   worldFlag,
+  type TalosconfigFlags,
   type FileFlags,
   type NodeFlags,
   type OutputFlags,
   type WorldFlags,
 } from '../flags.ts';
 
-export interface StatusFlags extends FileFlags, NodeFlags, OutputFlags, WorldFlags {
+export interface StatusFlags extends FileFlags, TalosconfigFlags, NodeFlags, OutputFlags, WorldFlags {
   readonly details?: boolean;
   readonly watch: boolean;
   readonly interval: number;
@@ -36,6 +38,7 @@ export const statusCommand = buildCommand<StatusFlags, string[], IchorContext>({
   parameters: {
     flags: {
       ...fileFlag,
+      ...talosconfigFlags,
       ...nodeFlag,
       watch: { kind: 'boolean', brief: 'Refresh on every change, until stopped', default: false },
       interval: {
@@ -71,7 +74,7 @@ export const statusCommand = buildCommand<StatusFlags, string[], IchorContext>({
   },
   docs: docsOf(
     BRIEFS.status,
-    'It reads the current state from the machines, and changes nothing.',
+    'It reads the current state from the machines, and changes nothing. With --talosconfig it needs no cluster file and no key.',
     'Exit code 0: healthy. 3: a check fails, or a rule finds a fault. 5: no node is reachable.',
   ),
 });

@@ -9,22 +9,22 @@ import type { Rule } from '../../health/rule.ts';
 import { notExamined } from '../../health/sources.ts';
 import type { Colours } from '../output.ts';
 import { remedyText } from '../../health/remedy.ts';
+import { importHint, withAccessFlags } from '../../health/without-file/commands.ts';
 import { ownerText } from '../../kubernetes/version-owners.ts';
 
 const MAX_NAMES = 6;
 
-export function renderDiagnosis(
-  { cluster, nodes, unread, sources, versionOwners = [] }: Evidence,
-  causes: readonly Cause[],
-  colours: Colours,
-): string {
+export function renderDiagnosis(evidence: Evidence, causes: readonly Cause[], colours: Colours): string {
+  const { cluster, nodes, unread, sources, accessFlags, versionOwners = [] } = evidence;
   const errors = causes.filter(({ severity }) => severity === 'error').length;
   const counts = [countedIfAny(errors, 'problem'), countedIfAny(causes.length - errors, 'warning')].flat();
   const found = [quorumLine(causes) ?? [], counts.join(', ')].flat().join('; ');
   const head = `${cluster}: ${found || `no problem found on ${countedIfAny(nodes.length, 'node').join('')}`}`;
   const gaps = [
     'Not examined:',
-    ...[...truncateNames(unread), ...notExamined(sources)].map((line) => `  ${visibleText(line)}`),
+    ...[...truncateNames(unread), ...notExamined(sources, accessFlags === undefined)].map(
+      (line) => `  ${visibleText(withAccessFlags(line, accessFlags))}`,
+    ),
   ];
   const untried =
     causes.length === 0 && sources?.includes('probe') !== true
@@ -33,9 +33,13 @@ export function renderDiagnosis(
   const summary = [
     colours.bold(head),
     ...versionOwners.map((owner) => `  ${visibleText(ownerText(owner))}`),
-    ...untried,
+    ...untried.map((line) => visibleText(withAccessFlags(line, accessFlags))),
   ];
-  return [summary.join('\n'), ...causes.map((cause) => renderCause(cause, colours)), gaps.join('\n')].join('\n\n');
+  const shown = causes.map((cause) => renderCause(cause, colours));
+  const hint = importHint(shown, accessFlags, nodes);
+  return [summary.join('\n'), ...shown, ...(hint === undefined ? [] : [visibleText(hint)]), gaps.join('\n')].join(
+    '\n\n',
+  );
 }
 
 export function renderCause(cause: Cause, colours: Colours): string {

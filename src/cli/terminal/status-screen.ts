@@ -1,6 +1,9 @@
 /** The whole screen of `ichor status`: the cluster's health, and below it what runs there. */
 import type { UnreadyWorkload } from '../../health/evidence.ts';
 import { isHealthy } from '../../health/health.ts';
+import { visibleText } from '../../base/visible-text.ts';
+import { ONLY_WITH_FILE } from '../../health/sources.ts';
+import { importHint, withAccessFlags } from '../../health/without-file/commands.ts';
 import { renderAddonLine, renderAddons } from './addon-table.ts';
 import { renderGitOps } from './gitops-table.ts';
 import { renderStatus, type StatusView } from './status.ts';
@@ -26,14 +29,25 @@ export function renderStatusScreen(screen: StatusScreen): string {
     countsWorkloads ? renderWorkloadLine(unreadyWorkloads) : undefined,
     isVerbose ? undefined : renderAddonLine(observation, countsWorkloads && unreadyWorkloads.length > 0),
     renderGitOps(observation, conditions),
-    isHealthy(screen) ? colours.dim(DOCTOR_HINT) : undefined,
+    isHealthy(screen) ? colours.dim(withAccessFlags(DOCTOR_HINT, screen.cluster.running?.flags)) : undefined,
   ].flatMap((line) => (line === undefined ? [] : wrapText(line, screen.columns)));
   const tables = [
     countsWorkloads ? undefined : renderUnreadyWorkloads(unreadyWorkloads, isVerbose),
     isVerbose ? renderAddons(observation) : undefined,
     renderApplications(screen),
   ].flatMap((table) => table ?? []);
-  return [[renderStatus(screen), ...lines].join('\n'), ...tables].join('\n\n');
+  const parts = [[renderStatus(screen), ...lines].join('\n'), ...tables];
+  return [...parts, ...notesWithoutFile(screen, parts)].join('\n\n');
+}
+
+function notesWithoutFile(
+  { cluster: { running }, observation, columns }: StatusScreen,
+  shown: readonly string[],
+): readonly string[] {
+  if (running === undefined) return [];
+  const gaps = ['Not examined:', ...[...running.unread, ONLY_WITH_FILE].map((line) => `  ${visibleText(line)}`)];
+  const hint = importHint(shown, running.flags, observation.nodes);
+  return [...(hint === undefined ? [] : [visibleText(hint)]), gaps.join('\n')].map((text) => wrapText(text, columns));
 }
 
 /** A URL stays on one line, so that it can be copied. */

@@ -30,7 +30,12 @@ export const nodesReady: HealthCheck = {
         return { ...failed(`${first.name}: ${notReadyReason(first)}`), ...details };
       const count = `${unready.length} of ${nodes.length} nodes`;
       return leavesCniToUser(input.cluster)
-        ? { ...waiting(`${count} wait for a CNI: the file says \`cni: none\`, install one now`), ...details }
+        ? {
+            ...waiting(
+              `${count} wait for a CNI: the ${input.cluster.running ? 'machine config' : 'file'} says \`cni: none\`, install one now`,
+            ),
+            ...details,
+          }
         : { ...failed(`${count} wait for their CNI: \`ichor apply\` installs it`), ...details };
     }),
 };

@@ -24,7 +24,9 @@ export const nodesRegistered: HealthCheck = {
         .filter((node) => !input.cluster.nodes.some(matchesNode(node.name, node.internalIps)))
         .map((node) => node.name)
         .filter((name) => input.pending?.removedNodes.includes(name) !== true);
-      if (unlisted.length > 0) return failedPermanently(`not in the file: ${unlisted.join(', ')}`, unlisted);
+      // Without a file, every Talos machine is listed, so the others run another system.
+      if (unlisted.length > 0 && input.cluster.running === undefined)
+        return failedPermanently(`not in the file: ${unlisted.join(', ')}`, unlisted);
       if (missing.length > 0) return undecided(silent, input.nodes.length, []);
       return succeeded(
         counted(nodes.length, 'node'),

@@ -44,7 +44,7 @@ export async function gatherBasics(
   { observation, upkeep, ...observed }: ObservedState,
 ): Promise<Evidence> {
   const { cluster, signal } = input;
-  const unread: string[] = [];
+  const unread = [...(cluster.running?.unread ?? [])];
   const onUnread =
     (place: string) =>
     (what: string, reason: unknown): void => {
@@ -80,6 +80,7 @@ export async function gatherBasics(
     cluster: cluster.name,
     at: observation.at,
     sources: CHEAP_SOURCES.filter((source) => source !== 'upkeep' || upkeep !== undefined),
+    ...optional('accessFlags', cluster.running?.flags),
     endpoint: { host: cluster.endpoint.host, port: cluster.endpoint.port },
     ...optional('vip', cluster.network.vip),
     ...optional('bundle', observation.bundle),

@@ -61,8 +61,9 @@ export async function readSystemWorkloads(source: KubernetesReading, dns?: Clust
     ? await session.configMap({ namespace, name: 'cilium-config' }, { signal }).catch(() => undefined)
     : undefined;
   return {
-    nodes: nodes.map(({ name, conditions, allocatable, kubeletVersion }) => ({
+    nodes: nodes.map(({ name, internalIps, conditions, allocatable, kubeletVersion }) => ({
       name,
+      internalIps,
       conditions,
       allocatable,
       kubeletVersion,

@@ -21,6 +21,7 @@ import {
 } from './trace.ts';
 import { canUndo, listed, patchBack, undoOf, type FindPlan, type Undo, type Work } from './undo.ts';
 import { renewalOf } from './renewal.ts';
+import { forNodeConfig } from '../without-file/advice.ts';
 
 type Parts = readonly (string | RemedyCommand)[];
 
@@ -52,8 +53,10 @@ export function adviseByOrigin(
 function advise(remedy: Parts, traced: Traced): Parts {
   const { problem, drifted, written, objects, manifests } = traced;
   const afterwards = [problem[0].rule.afterwards ?? []].flat();
+  const hasFile = traced.evidence.accessFlags === undefined;
   // The rule knows the cure already.
-  if (remedy.some((part) => typeof part !== 'string' && part.role === 'cure')) return withFlags(remedy, traced);
+  if (remedy.some((part) => typeof part !== 'string' && part.role === 'cure'))
+    return hasFile ? withFlags(remedy, traced) : remedy;
   if (drifted.length > 0) return [...forDrift(traced), ...afterwards];
   const missing = objects.filter(({ editedBy }) => editedBy === undefined);
   if (missing.length > 0) {
@@ -61,13 +64,19 @@ function advise(remedy: Parts, traced: Traced): Parts {
     const names = listed(missing.map(({ object }) => object));
     return [`The cluster lacks ${names}. Run `, undo.command, ' to restore that.', ...sideEffects(undo, traced)];
   }
-  const general = [...(written.length > 0 ? forFile(remedy, traced) : forNoSetting(remedy, traced)), ...afterwards];
+  const forSettings = hasFile ? (written.length > 0 ? forFile : forNoSetting) : forNodeConfig;
+  const general = [...forSettings(remedy, traced), ...afterwards];
   if (objects.length > 0)
     return [
       ...forEditedObjects(objects, afterwards.length > 0),
       ...afterwards,
       ' To keep the edit instead: ',
       ...general,
+    ];
+  if (manifests.length > 0 && !hasFile)
+    return [
+      ...general,
+      ` An inline manifest in the machine config of ${listed(manifests)} defines that object: correct it there too.`,
     ];
   if (manifests.length > 0)
     return [
@@ -77,7 +86,7 @@ function advise(remedy: Parts, traced: Traced): Parts {
       '. No run deletes the object.',
     ];
   const renewal = traced.isQuoted ? [] : renewalOf(problem, traced.evidence);
-  return [...withUnknownOrigin(general, remedy, traced), ...renewal];
+  return [...(hasFile ? withUnknownOrigin(general, remedy, traced) : general), ...renewal];
 }
 
 function forDrift(traced: Traced): Parts {

@@ -78,6 +78,13 @@ export async function readConfig(
 ): Promise<ConfigObservation | undefined> {
   const nodeConfigs = await readActiveAndStoredConfigs(session, options);
   if (nodeConfigs === undefined) return undefined;
+  if (reading.wanted.followsNode === true)
+    return compareNodeConfigs(
+      session,
+      nodeConfigs,
+      { ...reading, wanted: { config: nodeConfigs.active.text } },
+      options,
+    );
   const handover = handoverIn(nodeConfigs);
   if (handover !== undefined && nodeConfigs.persistent !== undefined)
     return {

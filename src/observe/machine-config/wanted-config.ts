@@ -13,6 +13,8 @@ export type OlderForms = (running?: string) => readonly string[];
 export interface WantedConfig {
   /** The machine's initial config. */
   readonly config: string;
+  /** There is no cluster file, so whatever config the node runs is the wanted one. */
+  readonly followsNode?: true;
   /** The Talos version that the config was rendered for. Default: the node's running version. */
   readonly talos?: string;
   /** The config including the parts that features initially hold back. A node that runs it is also up to date. */

@@ -15,6 +15,13 @@ const USUAL: Remedy = [
   '.',
 ];
 
+const WITHOUT_FILE: Remedy = [
+  ...CHECKS,
+  ' If the machine is gone for good, run ',
+  conditional('ichor remove NODE'),
+  '.',
+];
+
 const WITH_ONLY_ETCD: Remedy = [
   ...CHECKS,
   ' If an upgrade does not boot, choose the previous image in the boot menu. If its disk is lost, run ',
@@ -55,8 +62,9 @@ export const nodeDown: Rule = {
 
 /** No new machine can join without a quorum. */
 function remedyFor({ isControlPlane }: NodeEvidence, evidence: Evidence): Remedy {
+  const usual = evidence.accessFlags === undefined ? USUAL : WITHOUT_FILE;
   if (isControlPlane && controlPlaneEvidence(evidence).length === 1) return WITH_ONLY_ETCD;
   const [isLost, isAway] = [lostQuorum(evidence) !== undefined, isMajorityAway(evidence)];
   if (isLost && isAway) return WITHOUT_QUORUM;
-  return isLost || isAway ? CHECKS : USUAL;
+  return isLost || isAway ? CHECKS : usual;
 }

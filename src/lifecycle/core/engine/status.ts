@@ -75,9 +75,10 @@ export class StatusReader {
       causesMs: isPatient === true ? STATUS_TIMEOUT_MS : 0,
       isOpen: ({ causes }: Assessment) => causes.some(({ mayPass }) => mayPass),
     };
-    const pending = isDuringRun !== true && {
-      findPending: (seen: Planned) => this.#pendingEdits(seen, hasSamples, signal),
-    };
+    const pending = isDuringRun !== true &&
+      this.#deps.cluster.running === undefined && {
+        findPending: (seen: Planned) => this.#pendingEdits(seen, hasSamples, signal),
+      };
     const { cache } = this.#observer.kubernetes;
     const readAnew = (): Promise<Planned> => {
       cache.clear();

@@ -1,0 +1,44 @@
+/** Reads the context of a talosconfig with which a running cluster is read. */
+import { existsSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { IchorError } from '../../base/errors.ts';
+import { readTextFile } from '../../base/text-file.ts';
+import { parseTalosconfig, talosconfigPath, type TalosContext } from '../../secrets/talosconfig.ts';
+import { readYaml } from '../../secrets/yaml-source.ts';
+import { TALOSCONFIG_KIND } from '../../spec/other-file.ts';
+import type { Host } from '../environment/host.ts';
+import { readAs, wayInFrom } from '../project/other-files.ts';
+
+export interface ContextChoice {
+  readonly talosconfig?: string | undefined;
+  readonly context?: string | undefined;
+}
+
+export function readTalosContext({ env, cwd }: Host, choice: ContextChoice): Promise<TalosContext> {
+  const file = talosconfigPath(env, choice.talosconfig);
+  if (!existsSync(resolve(cwd, file)))
+    throw new IchorError('not-found', `there is no talosconfig ${file}`, {
+      hint:
+        wayInFrom(cwd, '.') ??
+        'Pass an admin talosconfig with --talosconfig. If you have only other files of the cluster, `ichor check FILE` says how to go on with each.',
+    });
+  return readAs(cwd, file, TALOSCONFIG_KIND, () => chosenContext(readTextFile(resolve(cwd, file), file), file, choice));
+}
+
+const BREAK_GLASS = 'Omni’s talosconfigs have no client certificate; `omnictl talosconfig --break-glass` gives one.';
+
+function chosenContext(text: string, file: string, choice: ContextChoice): TalosContext {
+  const talosconfig = parseTalosconfig(text, file);
+  const name = choice.context ?? talosconfig.context;
+  const found = talosconfig.contexts.get(name);
+  if (found !== undefined) return found;
+  const names = [...talosconfig.contexts.keys()];
+  const isOfOmni = readYaml(text, file).document.hasIn(['contexts', name, 'auth', 'siderov1']);
+  const hints = [
+    ...(isOfOmni || names.length === 0 ? [BREAK_GLASS] : []),
+    ...(names.length === 0 ? [] : [`Choose one with --context: ${names.join(', ')}.`]),
+  ];
+  throw new IchorError('not-found', `${file} has no context ${JSON.stringify(name)} with a client certificate`, {
+    hint: hints.join(' '),
+  });
+}

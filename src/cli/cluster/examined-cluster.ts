@@ -1,0 +1,64 @@
+/** Opens the cluster for `status` and `doctor`: from its file, or with a talosconfig alone. */
+import type { RunningCluster } from '../../app/diagnosis/running-cluster.ts';
+import { openBundle } from '../../app/credentials/secrets.ts';
+import { IchorError } from '../../base/errors.ts';
+import { Silences } from '../../observe/discovery/silences.ts';
+import { requireCluster } from '../cluster-file.ts';
+import type { IchorContext } from '../context.ts';
+import type { FileFlags, TalosconfigFlags, WorldFlags } from '../flags.ts';
+import { openEnvironment } from '../world.ts';
+
+export interface ExaminedCluster extends RunningCluster {
+  /** Takes the given talosconfig for the user's own, so that its expiry is reported. */
+  readonly context: IchorContext;
+}
+
+export async function openExaminedCluster(
+  context: IchorContext,
+  flags: FileFlags & TalosconfigFlags & WorldFlags,
+): Promise<ExaminedCluster> {
+  const { talosconfig, endpoints } = flags;
+  const choice = [
+    ...(flags.context === undefined ? [] : ['--context', flags.context]),
+    ...(endpoints === undefined ? [] : ['--endpoints', endpoints.join(',')]),
+  ];
+  if (talosconfig === undefined) {
+    if (choice.length > 0)
+      throw new IchorError('invalid-input', `${choice[0]} has no effect without --talosconfig`, {
+        hint: 'Add --talosconfig FILE.',
+      });
+    const cluster = await requireCluster(context, flags.file).catch(nameTalosconfig);
+    const environment = openEnvironment(context, flags);
+    return {
+      context,
+      cluster,
+      environment,
+      bundle: await openBundle(context, cluster),
+      silences: new Silences(environment.clock),
+    };
+  }
+  if (flags.file !== undefined)
+    throw new IchorError(
+      'invalid-input',
+      `--talosconfig takes the place of the cluster file, but ${flags.file} was specified too`,
+      {
+        hint: 'Specify only one of them.',
+      },
+    );
+  // The importer is loaded only by a command that needs it.
+  const [{ readTalosContext }, { openRunningCluster }] = await Promise.all([
+    import('../../app/import/talos-context.ts'),
+    import('../../app/diagnosis/running-cluster.ts'),
+  ]);
+  const chosen = await readTalosContext(context, flags);
+  const own = { ...context, env: { ICHOR_PROXY: chosen.proxy, ...context.env, TALOSCONFIG: talosconfig } };
+  const request = { context: chosen, endpoints, flags: ['--talosconfig', talosconfig, ...choice] };
+  return { context: own, ...(await openRunningCluster(own, { ...request, environment: openEnvironment(own, flags) })) };
+}
+
+function nameTalosconfig(reason: unknown): never {
+  if (!(reason instanceof IchorError) || !reason.message.startsWith('there is no cluster file')) throw reason;
+  throw new IchorError(reason.code, reason.message, {
+    hint: `To look at a running cluster without one, add --talosconfig FILE. ${reason.hint}`,
+  });
+}

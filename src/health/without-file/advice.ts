@@ -1,0 +1,98 @@
+/** Words the remedy for a setting if there is no cluster file: it names the node's own setting, and how to edit it there. */
+import { groupBy, nodeNames } from '../../base/node-names.ts';
+import type { Evidence } from '../evidence.ts';
+import { settingName } from '../origin/match.ts';
+import { questionOf, type Trace, type Written } from '../origin/trace.ts';
+import { listed } from '../origin/undo.ts';
+import { conditional, type RemedyCommand } from '../remedy.ts';
+import type { Problem } from '../rule.ts';
+
+type Parts = readonly (string | RemedyCommand)[];
+
+interface Traced extends Trace {
+  readonly problem: Problem;
+  readonly evidence: Evidence;
+}
+
+/** The rules whose remedy is an edit of the machine config, although they list no setting. */
+const ALSO_EDITS: ReadonlySet<string> = new Set([
+  'endpoint-without-port',
+  'endpoint-down',
+  'no-cluster-dns',
+  'pod-unschedulable',
+  'setting-not-in-effect',
+  'talos-controller-fails',
+  'two-proxies',
+]);
+
+/** The keys of the cluster file that remedies name, and the settings of a machine config that they stand for. */
+const SETTING_OF_KEY: ReadonlyMap<string, string> = new Map([
+  ['network.nameservers', '`machine.network.nameservers` or ResolverConfig'],
+  ['network.timeservers', '`machine.time.servers` or TimeSyncConfig'],
+  ['network.gateway', "the default route's `gateway`"],
+  ['network.vip', 'the VIP'],
+  ['network.pods', '`podSubnets`'],
+  ['network.services', '`serviceSubnets`'],
+  ['network.subnet', "the kubelet's `nodeIP.validSubnets` and etcd's `advertisedSubnets`"],
+  ['scheduling: true', '`cluster.allowSchedulingOnControlPlanes: true`'],
+  ['kubeProxy: false', 'kube-proxy disabled'],
+  ['mac', 'its hardware address'],
+  ['disk', '`diskSelector`'],
+]);
+
+/** What leads from the edit to the run that applies it. */
+const THEN_RUN = /(?:,? and run|\. Then run|\. Run|, run) $/;
+
+export function forNodeConfig(own: Parts, traced: Traced): Parts {
+  const { problem, evidence, written, isQuoted, isComplete } = traced;
+  const [{ rule, node }] = problem;
+  if (written.length === 0 && isComplete && rule.withoutSetting !== undefined) return [rule.withoutSetting].flat();
+  const { nodes, patterns } = questionOf(problem, evidence);
+  if (patterns.length === 0 && !ALSO_EDITS.has(rule.id)) return own;
+  const holders = written.map((one) => one.node);
+  // `NODE` repeats the command for each node with the fault.
+  const place =
+    node !== undefined && (holders.length === 0 || holders.includes(node)) ? 'NODE' : (holders[0] ?? nodes[0]);
+  const edit = conditional('ichor talosctl', place ?? 'NODE', '--', 'edit', 'machineconfig');
+  const remedy = asEditOfNode(own, edit);
+  if (written.length === 0) return remedy;
+  const how = remedy.includes(edit) ? [] : [' To edit it, run ', edit, '.'];
+  return isQuoted
+    ? [`${settingsText(written)}. `, ...remedy, ...how]
+    : [...remedy, ` ${settingsText(written)}, which may be at fault.`, ...how];
+}
+
+function asEditOfNode(remedy: Parts, edit: RemedyCommand): Parts {
+  const isRunAt = (index: number): boolean => {
+    const [before, part] = [remedy[index - 1], remedy[index]];
+    const isApply = typeof part === 'object' && part.argv.join(' ') === 'ichor apply' && part.confirm === undefined;
+    return isApply && typeof before === 'string' && THEN_RUN.test(before);
+  };
+  return remedy.flatMap((part, index): Parts => {
+    if (typeof part !== 'string') return isRunAt(index) ? [edit, ')'] : [part];
+    return [inWordsOfConfig(isRunAt(index + 1) ? part.replace(THEN_RUN, ' (') : part)];
+  });
+}
+
+function inWordsOfConfig(text: string): string {
+  return text
+    .replaceAll(/`([^`]+)`/g, (whole, key: string) => SETTING_OF_KEY.get(key) ?? whole)
+    .replaceAll(
+      /\b(in|of|from|to|If) (?:the (?:cluster )?file|the patches|a patch)(?! system)\b/g,
+      '$1 the machine config',
+    );
+}
+
+/** Nodes with the same settings share a clause. The entries of a list count as one setting, and so does a named document. */
+function settingsText(written: readonly Written[]): string {
+  const nameOf = (one: Written): string =>
+    `\`${one.document.includes('/') && one.value === undefined ? one.document : settingName(one).replace(/\[\d+\]$/, '')}\``;
+  const ofNodes = [...groupBy(written, ({ node }) => node)].map(([node, own]) => ({
+    node,
+    names: listed(own.map(nameOf)),
+  }));
+  const clauses = [...groupBy(ofNodes, ({ names }) => names)].map(
+    ([names, alike]) => `${nodeNames(alike.map(({ node }) => node))} has ${names}`,
+  );
+  return `The machine config of ${clauses.join('; that of ')}`;
+}

@@ -1,0 +1,68 @@
+/** Makes the commands of a remedy work without a cluster file, wherever `talosctl` or a flag can do that. */
+import { shellWord } from '../../base/shell-word.ts';
+import type { Evidence, NodeEvidence } from '../evidence.ts';
+import type { Remedy, RemedyCommand } from '../remedy.ts';
+
+/** The commands of Ichor that take a talosconfig. */
+const READERS = ['doctor', 'status'];
+
+/** Leaves the remedy as it is if there is a cluster file. */
+export function withAccess(remedy: Remedy, node: string | undefined, evidence: Evidence): Remedy {
+  const { accessFlags: flags } = evidence;
+  if (flags === undefined) return remedy;
+  const addressOf = (word: string): string => {
+    const found = evidence.nodes.find(({ name }) => name === (word === 'NODE' ? node : word));
+    return found?.reached.kind === 'secure' ? found.reached.address : (found?.wanted.address ?? word);
+  };
+  const talosctl = (name: string, ...words: readonly string[]) => [
+    'talosctl',
+    ...flags,
+    '-n',
+    addressOf(name),
+    ...words,
+  ];
+  const translated = ({ argv }: RemedyCommand): readonly string[] => {
+    const [program, verb = '', name = 'NODE', ...rest] = argv;
+    if (program !== 'ichor') return argv;
+    if (READERS.includes(verb)) return name === 'MESSAGE' ? argv : [...argv, ...flags];
+    if (verb === 'talosctl') return talosctl(name, ...rest.filter((word) => word !== '--'));
+    if (verb === 'services') return talosctl(name, 'service');
+    // Only Ichor finds a pod's log by the name of its component.
+    return verb === 'logs' && rest.length === 1 && SERVICE.test(rest[0] ?? '') ? talosctl(name, 'logs', ...rest) : argv;
+  };
+  const parts = [remedy].flat();
+  return parts.flatMap((part, index): readonly (string | RemedyCommand)[] => {
+    // A runbook is made of the file's entry for the machine.
+    if (isRunbook(part)) return [];
+    if (typeof part !== 'string') return [{ ...part, argv: translated(part) }];
+    return [withAccessFlags(isRunbook(parts[index + 1]) ? part.replace(/: $/, '') : part, flags)];
+  });
+}
+
+const SERVICE = /^(SERVICE|kubelet|etcd|cri|machined|controller-runtime|ext-.*)$/;
+
+function isRunbook(part: string | RemedyCommand | undefined): boolean {
+  return typeof part === 'object' && part.argv[1] === 'runbook';
+}
+
+/** Adds the flags to each `ichor doctor` and `ichor status` that a text quotes. */
+export function withAccessFlags(text: string, flags: readonly string[] | undefined): string {
+  if (flags === undefined) return text;
+  const words = flags.map(shellWord).join(' ');
+  return text.replaceAll(
+    /`(ichor (?:doctor|status)(?: --[a-z]+)*)`/g,
+    (_, command: string) => `\`${command} ${words}\``,
+  );
+}
+
+/** How to get a cluster file. Undefined unless one of the texts quotes a command that needs it. */
+export function importHint(
+  texts: readonly string[],
+  accessFlags: readonly string[] | undefined,
+  nodes: readonly Pick<NodeEvidence, 'reached'>[],
+): string | undefined {
+  if (accessFlags === undefined || !texts.some((text) => /`ichor (?!doctor|status)/.test(text))) return undefined;
+  const skips = nodes.some(({ reached }) => reached.kind !== 'secure') ? ['--skip-unreachable'] : [];
+  const command = ['ichor', 'import', 'cluster', ...accessFlags, '--own-key', ...skips].map(shellWord).join(' ');
+  return `Ichor's commands other than \`doctor\` and \`status\` need a cluster file. \`${command}\` writes one, and changes nothing on the nodes.`;
+}
