@@ -8,6 +8,7 @@ const ROUNDS = 7;
 const PLANES = ['cp-1', 'cp-2', 'cp-3'].map((node) => addressOf(node));
 const HEALTH = `talosctl -e ${PLANES[0]} -n ${PLANES[0]} health --wait-timeout 30s --control-plane-nodes ${PLANES.join()}`;
 const BOUNDS = { 'ichor status': 5, 'ichor plan': 4.4, 'ichor doctor': 10 };
+const WITHOUT_FILE = 'ichor doctor --talosconfig talosconfig';
 const PROBING = 'ichor doctor --probe';
 
 export function benchTalosDaily(): Promise<readonly BenchResult[]> {
@@ -18,7 +19,7 @@ async function measure(cluster: RealCluster): Promise<readonly BenchResult[]> {
   // talosctl waits for as long as the cluster has a node that it was not told of.
   const workers = ['w-1', 'w-2'].filter((node) => cluster.isRunning(node));
   const health = [HEALTH, ...workers.map((node) => `--worker-nodes ${addressOf(node)}`)].join(' ');
-  const daily = await medians(cluster, [health, ...Object.keys(BOUNDS)], ROUNDS);
+  const daily = await medians(cluster, [health, ...Object.keys(BOUNDS), WITHOUT_FILE], ROUNDS);
   const probing = await medians(cluster, [PROBING], 3);
   return [
     ...Object.entries(BOUNDS).map(([command, atMost]): BenchResult => ({
@@ -28,6 +29,12 @@ async function measure(cluster: RealCluster): Promise<readonly BenchResult[]> {
       limit: { atMost },
       detail: `${daily(command).toFixed(0)} ms, and ${daily(health).toFixed(0)} ms`,
     })),
+    {
+      name: '`ichor doctor --talosconfig` against `ichor doctor`',
+      value: daily(WITHOUT_FILE) / daily('ichor doctor'),
+      unit: 'ratio',
+      limit: { atMost: 1.5 },
+    },
     { name: 'one pod probe', value: probing(PROBING) - daily('ichor doctor'), unit: 'ms', detail: 'a run has two' },
   ];
 }

@@ -43,6 +43,7 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   status: [
     ['ichor status', 'Show the nodes and the checks that fail'],
     ['ichor status --watch', 'Keep the view up to date'],
+    ['ichor status --talosconfig talosconfig', 'Show a cluster that has no cluster file'],
   ],
   watch: [
     ['ichor watch clusters --listen 127.0.0.1:9750', 'Watch all clusters in a folder'],
@@ -210,6 +211,7 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   'serve config': [['ichor serve config --listen 10.0.4.2:8443 --arm w-1', 'Serve w-1 its config once']],
   'doctor cluster': [
     ['ichor doctor --report report.json', 'Examine the cluster, and keep the evidence'],
+    ['ichor doctor --talosconfig talosconfig', 'Examine a cluster that has no cluster file'],
     ['ichor doctor "etcdserver: no leader"', 'Explain an error message'],
   ],
   'doctor netboot': [

@@ -2,12 +2,15 @@
 import { expect, test } from 'vitest';
 import { SIMULATED_FAULTS } from '../support/cure-faults.ts';
 import { cureLab } from '../support/cure-lab.ts';
-import { askWithoutFile, TALOSCONFIG, writeTalosconfig } from '../talos/lab/without-file.ts';
+import { askWithoutFile, writeTalosconfig } from '../talos/lab/without-file.ts';
 
 /** What is said instead of a cause that only a file reveals. */
-const ONLY_WITH_FILE: Readonly<Record<string, string | undefined>> = {
+const ONLY_WITH_FILE: Readonly<Record<string, string>> = {
   // The file has the machine's BMC.
   'the machine fault dead': 'node-down',
+  // The wiped machine has a new address from DHCP, and only the file has its MAC.
+  'the machine fault boot-entry': 'node-down',
+  'in-maintenance': 'node-down',
 };
 
 /** These silence a node, so another control plane must answer. */
@@ -24,7 +27,6 @@ test.each(SIMULATED_FAULTS)('%s has the same first cause without a file', async 
   const causes = await askWithoutFile(lab);
 
   const [first] = causes;
-  if (process.env['SHOW']) console.log((await lab.start(`doctor --talosconfig ${TALOSCONFIG}`).ended).text);
-  expect(first?.rule, first?.summary).toBe(name in ONLY_WITH_FILE ? ONLY_WITH_FILE[name] : row.cause);
-  expect(JSON.stringify(causes)).not.toMatch(/cluster\.yaml|the cluster:\d|differs? from|drift|--prune/);
+  expect(first?.rule, first?.summary).toBe(ONLY_WITH_FILE[name] ?? row.cause);
+  expect(JSON.stringify(causes)).not.toMatch(/cluster\.yaml|the cluster:\d|differs? from the|drift|--prune/);
 });

@@ -101,10 +101,12 @@ const LOG_LINES = 200;
  */
 async function peersWithoutQuorum(
   access: ClusterAccess,
-  { config }: RunningNode,
+  { config, hostname }: RunningNode,
   session: TalosNodeSession,
 ): Promise<readonly string[] | undefined> {
   const options = optionsOf(access);
+  const state = (await session.serviceList(options)).find(({ id }) => id === 'etcd')?.state;
+  if (state !== 'Running') throw new IchorError('failed', `it does not run on ${hostname}`);
   // A member that has started without a quorum answers no client.
   if (!(await session.etcdStatus(options).then(isLeaderless, (reason: unknown) => isTalosError(reason, 'deadline'))))
     return undefined;

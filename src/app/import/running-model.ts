@@ -2,7 +2,7 @@
  * Describes a running cluster in memory, for the commands that only read. It has the keys that an import would write, but no patches and no
  * secrets: the nodes' own configs stand in for rendered ones.
  */
-import { IchorError } from '../../base/errors.ts';
+import { IchorError, messageOf } from '../../base/errors.ts';
 import { wantedImages } from '../../images/node-image.ts';
 import { clusterNameIn } from '../../spec/import/cluster-keys.ts';
 import { clusterNameOf } from '../../spec/import/cluster-name.ts';
@@ -47,8 +47,7 @@ export async function modelOf(survey: Survey, { flags, unread }: Omit<RunningSou
   const whole = async () =>
     load(draftFromConfigs(configs.map(normalizeConfigFormat), { secrets: 'none', source: SOURCE, imageOf }), silent);
   const { cluster, named } = await whole().catch((reason: unknown) => {
-    if (!(reason instanceof IchorError)) throw reason;
-    gaps.push(`the nodes' links and images, which cannot be imported: ${reason.message}`);
+    gaps.push(`the nodes' links and images, which cannot be imported: ${messageOf(reason)}`);
     return load(bareDraft(configs), silent);
   });
   const textOf = (name: string): string | undefined =>
@@ -114,8 +113,14 @@ function bareDraft(all: readonly MachineConfig[]): NamedDraft {
   }
   const plane = all.find(({ role }) => role === 'controlplane');
   if (plane === undefined) throw new IchorError('unreachable', 'no control plane answers');
-  const { talos = FALLBACK_VERSIONS.talos, kubernetes = FALLBACK_VERSIONS.kubernetes } = versionsOf(plane);
-  const endpoint = { url: effectiveConfigOf(plane).kubernetes.endpoint, outside: 'a load balancer or DNS name' };
+  const release = (key: 'talos' | 'kubernetes'): string =>
+    /^v\d+\.\d+\.\d+/.exec(versionsOf(plane)[key] ?? '')?.[0] ?? FALLBACK_VERSIONS[key];
+  const [talos, kubernetes] = [release('talos'), release('kubernetes')];
+  const { endpoint: url = '' } = effectiveConfigOf(plane).kubernetes;
+  const endpoint = {
+    url: URL.canParse(url) ? `https://${new URL(url).host}` : url,
+    outside: 'a load balancer or DNS name',
+  };
   const values = { ichor: 1, name: clusterNameOf(clusterNameIn(plane)), endpoint, talos, kubernetes, secrets: 'none' };
   return { draft: { header: [], values, nodes, patches: [], comments: {} }, configs };
 }

@@ -76,6 +76,10 @@ function asEditOfNode(remedy: Parts, edit: RemedyCommand): Parts {
 
 function inWordsOfConfig(text: string): string {
   return text
+    .replace(
+      'It needs your consent to reboot each control plane.',
+      'Each control plane must then reboot, one at a time.',
+    )
     .replaceAll(/`([^`]+)`/g, (whole, key: string) => SETTING_OF_KEY.get(key) ?? whole)
     .replaceAll(
       /\b(in|of|from|to|If) (?:the (?:cluster )?file|the patches|a patch)(?! system)\b/g,

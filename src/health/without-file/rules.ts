@@ -111,6 +111,9 @@ export const WITHOUT_FILE: Readonly<Record<string, Partial<Rule>>> = {
     remedy: ["Correct the module's name or remove it (", EDIT, "), or add its extension to the node's image."],
   },
   'tailscale-key': { remedy: ['Put a new reusable key into TS_AUTHKEY of the ExtensionServiceConfig (', EDIT, ').'] },
+  'probe-not-run': {
+    remedy: 'Fix the reported error. The nodes must be able to pull busybox from docker.io, or from its mirror.',
+  },
   'talosconfig-expires': { why: 'Without a valid certificate, no node accepts this talosconfig.' },
   'config-staged': {
     title: 'The node has a staged config',

@@ -21,7 +21,9 @@ export async function readBalancer(
     const address = addresses.get(name);
     return address === undefined ? [] : [{ name, address }];
   });
-  return inspectBalancer({ endpoint, controlPlanes: planes, inspect: inspectServer }, signal);
+  const report = await inspectBalancer({ endpoint, controlPlanes: planes, inspect: inspectServer }, signal);
+  // Only a file tells a balancer with one backend from the DNS name of a VIP or a node.
+  return cluster.running !== undefined && report?.reached.length === 1 ? undefined : report;
 }
 
 export function balancerPass(deps: BalancerDeps): ObservationPass {

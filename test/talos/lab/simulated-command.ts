@@ -29,6 +29,10 @@ export interface Place {
   readonly computer?: string | undefined;
   /** Ichor takes the machines for real ones, and so resolves secret references. It still reaches only the simulation. */
   readonly looksReal?: boolean;
+  /** The address at which a connection to this host arrives, as behind NAT. */
+  readonly route?: (host: string) => string;
+  /** Gets the method and path of each request to Kubernetes. */
+  readonly onRequest?: (request: string) => void;
   /** Stands in for the person at the terminal. */
   readonly prompts?: Prompts | undefined;
   onLine(line: string): void;
@@ -92,7 +96,17 @@ export function createBusyClock(): Clock & { close(): void } {
 }
 
 function environmentOf(
-  { power, simulation, folder, proxmox, fetchImages, computer = 'state', looksReal }: Place,
+  {
+    power,
+    simulation,
+    folder,
+    proxmox,
+    fetchImages,
+    computer = 'state',
+    looksReal,
+    onRequest,
+    route = (host) => host,
+  }: Place,
   isCutOff: () => boolean,
 ): Environment {
   const { clock } = simulation;
@@ -100,8 +114,11 @@ function environmentOf(
   const cutOff = (): Error => Object.assign(new Error('connect ENETUNREACH'), { code: 'ENETUNREACH' });
   const network: InProcessNetwork = {
     ...whole,
-    connect: (...call) => (isCutOff() ? cutOff() : whole.connect(...call)),
-    send: (request) => (isCutOff() ? Promise.reject(cutOff()) : whole.send(request)),
+    connect: (host, ...call) => (isCutOff() ? cutOff() : whole.connect(route(host), ...call)),
+    send(request) {
+      onRequest?.(`${request.method ?? 'GET'} ${request.path}`);
+      return isCutOff() ? Promise.reject(cutOff()) : whole.send({ ...request, host: route(request.host) });
+    },
   };
   return {
     clock: clockOfRun(clock),

@@ -14,22 +14,22 @@ export async function writeTalosconfig(lab: Lab): Promise<void> {
   await lab.ichor(`talosconfig --to ${TALOSCONFIG}`);
 }
 
-export async function askWithoutFile(lab: Lab, flags = '', report = 'without-file.json'): Promise<readonly Cause[]> {
-  const { code, text } = await lab.start(`doctor --talosconfig ${TALOSCONFIG} --report ${report} ${flags}`).ended;
+export async function askWithoutFile(lab: Lab, report = 'without-file.json'): Promise<readonly Cause[]> {
+  const { code, text } = await lab.start(`doctor --talosconfig ${TALOSCONFIG} --report ${report}`).ended;
   expect([0, 3], text).toContain(code);
   return faultsIn(lab.readFile(report));
 }
 
-/** A machine without a config belongs to no cluster, so only a file knows of it. */
-const ONLY_WITH_FILE: ReadonlySet<string> = new Set(['in-maintenance']);
+/** Only a file knows of a machine without a config, and only the lab's file names a probe image that the lab's registry has. */
+const ONLY_WITH_FILE: ReadonlySet<string> = new Set(['in-maintenance', 'pod-traffic-fails']);
 
 /** The first cause must be the one that the doctor has just named with the file. The fault may still be unfolding, so it gets three tries. */
-export async function expectSameCause(lab: Lab, withFile: Cause | undefined, name: string, flags = ''): Promise<void> {
+export async function expectSameCause(lab: Lab, withFile: Cause | undefined, name: string): Promise<void> {
   if (ONLY_WITH_FILE.has(withFile?.rule ?? '')) return;
   await writeTalosconfig(lab);
   let first: Cause | undefined;
   for (let tries = 0; tries < 3; tries += 1) {
-    [first] = await askWithoutFile(lab, flags, `without-file-${name}.json`);
+    [first] = await askWithoutFile(lab, `without-file-${name}.json`);
     if (first?.rule === withFile?.rule) break;
     await lab.wait(5_000);
   }

@@ -45,6 +45,7 @@ import { vmNetbootApart } from './vm-netboot-apart.ts';
 import { vmConfigReboot, vmExtension, vmFailingInstaller, vmRollback, vmUpgrade } from './vm-upgrades.ts';
 import { vmLockedVolume, vmStateEncryption, vmVolumeEdits, vmVolumeGrows, vmVolumes } from './vm-volumes.ts';
 import { watching } from './watching.ts';
+import { talosconfigOnly } from './talosconfig-only.ts';
 import { doctorCures } from './doctor-cures.ts';
 import { doctorPairs } from './doctor-pairs.ts';
 import { firewallOfGuide, firewallTrial, wrongClusterDns } from './probed-changes.ts';
@@ -115,6 +116,7 @@ export const SCENARIOS: readonly Scenario[] = [
   doctorSettings,
   doctorFirstDay,
   doctorLayer,
+  talosconfigOnly,
   ...doctorPairs,
 
   watching,

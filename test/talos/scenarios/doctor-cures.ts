@@ -4,6 +4,7 @@ import { DEAD_API_SERVICE, DEAD_WEBHOOK } from '../../support/broken-objects.ts'
 import { ADVICE, askDoctor, followAdvice, type DoctorFault } from '../lab/advice.ts';
 import type { Lab } from '../lab/lab.ts';
 import type { Scenario } from '../lab/scenario.ts';
+import { expectSameCause } from '../lab/without-file.ts';
 import { createRejectedWorkload, patchArguments } from './doctor.ts';
 import type { Cause } from '../../../src/health/diagnose.ts';
 
@@ -58,6 +59,7 @@ async function expectCure(lab: Lab, fault: DoctorFault): Promise<void> {
     [cause] = await askDoctor(lab);
     expect(cause?.rule).toBe(fault);
   }, PATIENCE_MS);
+  await expectSameCause(lab, cause, fault);
   await followAdvice(lab, cause, ADVICE[fault]);
   await lab.eventually(async () => expect(await askDoctor(lab), `after ${fault}`).toEqual([]), PATIENCE_MS);
 }

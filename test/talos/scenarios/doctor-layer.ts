@@ -10,6 +10,7 @@ import { DEAD_API_SERVICE, DEAD_WEBHOOK } from '../../support/broken-objects.ts'
 import { addressOf, SITE } from '../cluster/site.ts';
 import type { Lab } from '../lab/lab.ts';
 import type { Scenario } from '../lab/scenario.ts';
+import { expectSameCause } from '../lab/without-file.ts';
 import { filter, kubectl, type Undo } from './doctor.ts';
 import { ADVICE, advisedCommands, deleteNode, followAdvice, type DoctorFault } from '../lab/advice.ts';
 
@@ -135,6 +136,7 @@ async function ask(
       name,
     )
     .toMatch(cause);
+  await expectSameCause(lab, first, `layer-${name}`);
   return first;
 }
 

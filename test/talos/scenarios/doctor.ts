@@ -10,6 +10,7 @@ import type { Lab } from '../lab/lab.ts';
 import type { Scenario } from '../lab/scenario.ts';
 import { ADVICE, faultsIn, followAdvice, spreadDnsIfAdvised, type DoctorFault } from '../lab/advice.ts';
 import type { Cause } from '../../../src/health/diagnose.ts';
+import { expectSameCause } from '../lab/without-file.ts';
 import { runStages } from '../lab/stages.ts';
 
 export type Undo = () => unknown;
@@ -179,6 +180,7 @@ async function expectFirst(lab: Lab, name: string, cause: Expected | undefined):
   }
   cpSync(report, resolve(`tmp/scenarios/reports/${name}.json`));
   expect.soft(first.slice(0, wanted.length), name).toBe(wanted);
+  if (cause !== undefined || name === 'healthy') await expectSameCause(lab, found, name);
   return found;
 }
 

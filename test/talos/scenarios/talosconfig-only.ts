@@ -1,0 +1,124 @@
+/** `status` and `doctor` for somebody who has brought a cluster up with talosctl, and has only its talosconfig. */
+import { expect } from 'vitest';
+import type { Cause } from '../../../src/health/diagnose.ts';
+import { addressOf, SITE, type ClusterFile } from '../cluster/site.ts';
+import { expectHealthy } from '../lab/facts.ts';
+import type { Lab } from '../lab/lab.ts';
+import type { Scenario } from '../lab/scenario.ts';
+import { askWithoutFile, TALOSCONFIG, writeTalosconfig } from '../lab/without-file.ts';
+import { patchArguments, talosctl } from './doctor.ts';
+
+const STATUS = `status --talosconfig ${TALOSCONFIG}`;
+
+export const talosconfigOnly: Scenario = {
+  name: 'talosconfig-only',
+  title:
+    'with a talosconfig alone, a healthy cluster has no problem, and a dead API, a dead node and a lost quorum are named',
+  on: { isBlank: true, controlPlanes: 3, workers: 0, talos: '1.14.1' },
+  makesFaults: true,
+  async run(lab) {
+    // The simulator has no sockets for talosctl.
+    await (lab.isReal ? bringUpWithTalosctl(lab) : lab.bringUp().then(() => writeTalosconfig(lab)));
+    await lab.eventually(async () => expect(errorsIn(await askWithoutFile(lab))).toEqual([]), 60_000);
+    expect((await lab.ichor(STATUS)).text).toMatch(/^lab: healthy, 3 of 3 nodes ready/m);
+    await compareWithImport(lab);
+
+    if (lab.isReal) {
+      for (const node of lab.nodes) await patchArguments(lab, node, 'apiServer', { 'no-such-flag': 'true' });
+      await expectFirst(lab, /^control-plane-bad-argument cp-1 cp-2 cp-3: .*extraArgs\.no-such-flag/);
+      for (const node of lab.nodes)
+        await talosctl(lab, node, 'apply-config', '--mode=no-reboot', `--file=${node}.yaml`);
+    }
+
+    await lab.machines.erase('cp-3', []);
+    await expectFirst(lab, /^node-down cp-3:/);
+
+    await lab.machines.erase('cp-2', []);
+    // Discovery is off here, and etcd lists no names without a quorum.
+    await expectFirst(lab, /^node-down (cp-2|10\.5\.0\.12) (cp-3|10\.5\.0\.13):/);
+    expect((await lab.ichor(STATUS, 3)).text).toContain('etcd has no quorum: 1 more control plane must return');
+
+    await Promise.all(['cp-2', 'cp-3'].map((node) => lab.machines.start(node)));
+    await lab.eventually(() => expectHealthy(lab), 300_000);
+    await lab.ichor('apply --yes');
+  },
+};
+
+function errorsIn(causes: readonly Cause[]): readonly string[] {
+  return causes.flatMap(({ severity, summary }) => (severity === 'error' ? summary : []));
+}
+
+/** `first` has the rule, the nodes and the remedy. Only the pauses between the doctor's runs count as patience. */
+function expectFirst(lab: Lab, first: RegExp): Promise<void> {
+  return lab.eventually(
+    async () => {
+      const [cause] = await askWithoutFile(lab);
+      expect(`${cause?.rule} ${cause?.nodes.toSorted().join(' ')}: ${cause?.remedy}`).toMatch(first);
+    },
+    lab.isReal ? 20_000 : 120_000,
+  );
+}
+
+async function bringUpWithTalosctl(lab: Lab): Promise<void> {
+  const { file, nodes, real } = lab;
+  const generate = ['talosctl', 'gen', 'config', 'lab', `https://${SITE.vip}:6443`, '--with-secrets=secrets.yaml'];
+  for (const node of nodes) {
+    const patches = patchesOf(node, file).map((patch) => `--config-patch=${JSON.stringify(patch)}`);
+    const flags = [`--kubernetes-version=${file.kubernetes.slice(1)}`, `--additional-sans=${SITE.vip}`, ...patches];
+    await real.output(...generate, ...flags, '--output-types=controlplane', `--output=${node}.yaml`);
+    await lab.eventually(() => talosctl(lab, node, 'apply-config', '--insecure', `--file=${node}.yaml`));
+  }
+  await real.output(...generate, '--output-types=talosconfig', `--output=${TALOSCONFIG}`);
+  await real.output(
+    'talosctl',
+    `--talosconfig=${TALOSCONFIG}`,
+    'config',
+    'endpoint',
+    ...nodes.map((node) => addressOf(node)),
+  );
+  await lab.eventually(() => talosctl(lab, 'cp-1', 'bootstrap'));
+  await lab.eventually(() => expectHealthy(lab), 300_000);
+}
+
+/** What the lab's network needs. The result equals what the lab's file renders, so the closing check finds nothing to do. */
+function patchesOf(node: string, file: ClusterFile): readonly object[] {
+  const documents = [
+    { kind: 'UnattendedInstallConfig', $patch: 'delete' },
+    { kind: 'HostnameConfig', auto: 'off', hostname: node },
+    { kind: 'KubeSpanConfig', enabled: false },
+    { kind: 'ResolverConfig', nameservers: SITE.nameservers.map((address) => ({ address })) },
+    {
+      kind: 'LinkConfig',
+      name: 'eth0',
+      up: true,
+      addresses: [{ address: `${addressOf(node)}/24` }],
+      routes: [{ gateway: SITE.gateway }],
+    },
+    { kind: 'Layer2VIPConfig', name: SITE.vip, link: 'eth0' },
+  ];
+  return [...file.patches, ...documents.map((document) => ({ apiVersion: 'v1alpha1', ...document }))];
+}
+
+const ROUNDS = 3;
+
+/** The two doctors take turns, so that both meet the same load. */
+async function compareWithImport(lab: Lab): Promise<void> {
+  await lab.ichor(`import cluster --talosconfig ${TALOSCONFIG} --to imported.yaml --own-key`);
+  const time = async (command: string): Promise<number> => {
+    const start = performance.now();
+    await lab.ichor(command);
+    return performance.now() - start;
+  };
+  const [withFile, without]: [number[], number[]] = [[], []];
+  for (let round = 0; round < ROUNDS; round += 1) {
+    withFile.push(await time('doctor -f imported.yaml'));
+    without.push(await time(`doctor --talosconfig ${TALOSCONFIG}`));
+  }
+  const median = (all: readonly number[]): number => all.toSorted((left, right) => left - right)[1] ?? NaN;
+  const ratio = median(without) / median(withFile);
+  const line = `the doctor takes ${ratio.toFixed(2)} times as long with a talosconfig alone (${median(without).toFixed(0)} ms) as with an imported file (${median(withFile).toFixed(0)} ms)`;
+  lab.log(line);
+  if (!lab.isReal) return;
+  process.stdout.write(`${line}\n`);
+  expect.soft(ratio, line).toBeLessThanOrEqual(1.5);
+}
