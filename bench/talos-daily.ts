@@ -34,6 +34,7 @@ async function measure(cluster: RealCluster): Promise<readonly BenchResult[]> {
       value: daily(WITHOUT_FILE) / daily('ichor doctor'),
       unit: 'ratio',
       limit: { atMost: 1.5 },
+      detail: `${daily(WITHOUT_FILE).toFixed(0)} ms`,
     },
     { name: 'one pod probe', value: probing(PROBING) - daily('ichor doctor'), unit: 'ms', detail: 'a run has two' },
   ];

@@ -44,7 +44,7 @@ function plainSetup(talos: string, patches: readonly string[] = []): ForeignSetu
 }
 
 const READS =
-  /^(Get|List|Read|Logs.*|Dmesg|Version|Memory|Mounts|Containers|ServiceList|Etcd(Status|MemberList|AlarmList))$/;
+  /^(Get|List|Read|Logs.*|Dmesg|Version|TimeCheck|Memory|Mounts|Containers|ServiceList|Etcd(Status|MemberList|AlarmList))$/;
 
 const made = new Map<string, Promise<ForeignCluster>>();
 

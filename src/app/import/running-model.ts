@@ -67,15 +67,16 @@ async function load({ draft, configs }: NamedDraft, silent: readonly ListedNode[
   // An import corrects a missing port, which is a fault to report here.
   const values = hasAddedPort(url, draft.values['endpoint']) ? { ...draft.values, endpoint: url } : draft.values;
   const text = specText(factorOutSharedValues({ ...draft, values, nodes }));
-  const { understood: cluster, findings } = await loadCluster({
+  const { cluster, findings } = await loadCluster({
     path: SOURCE,
     readFile: (path) => (path === SOURCE ? text : undefined),
   });
-  if (cluster?.nodes.length !== nodes.length)
+  if (cluster === undefined)
     throw new IchorError(
       'invalid-input',
-      findings.find(({ severity }) => severity === 'error')?.message ?? 'a node is invalid',
+      findings.find(({ severity }) => severity === 'error')?.message ?? 'it is invalid',
     );
+  if (cluster.endpoint.host.includes('/')) throw new IchorError('invalid-input', 'the endpoint is no plain URL');
   // Fails now, and not during the examination, for an image that cannot be planned.
   wantedImages(cluster);
   return { cluster, named: configs };
