@@ -274,6 +274,13 @@ test('a changed hostname is named, with the Node that it has left', async () => 
   );
 });
 
+test('the given talosconfig is the one whose expiry is reported', async () => {
+  const { ask, write, contextOf } = await open(PLAIN);
+  write({ own: await contextOf({ now: new Date(Date.now() - 360 * 86_400_000) }) });
+
+  expect((await ask('doctor')).text).toMatch(/: 1 warning[^]*\[talosconfig-expires\][^]*talosctl config new/);
+});
+
 test('a talosconfig that gives no access gets an error that says why', async () => {
   const { ask, run, write, contextOf, simulation } = await open(PLAIN);
   const omni = { endpoints: ['https://acme.omni.example'], auth: { siderov1: { identity: 'a@example.com' } } };

@@ -11,7 +11,7 @@ import type { CureLab } from './cure-lab.ts';
 
 type Action = (world: CureLab) => unknown;
 
-export interface Row extends Advice {
+interface Row extends Advice {
   /** The number of control planes, if not one. */
   readonly planes?: number;
   readonly file?: (file: ClusterFile) => unknown;
@@ -52,7 +52,7 @@ const withBmc = (file: ClusterFile) =>
   });
 
 /** Sets an argument behind Ichor's back. */
-export function argument(component: string, name: string, value: string): Action {
+function argument(component: string, name: string, value: string): Action {
   return ({ witness }) =>
     witness.ask('cp-1', async (session) => {
       const documents = parseAllDocuments((await readActiveMachineConfig(session, {}))?.text ?? '');

@@ -126,9 +126,10 @@ export const WITHOUT_FILE: Readonly<Record<string, Partial<Rule>>> = {
   },
 };
 
-/** These rules fit the remedy of each detection to the file. */
+/** These replace the remedy of each detection too, and not only that of the rule. */
 const ALWAYS: Readonly<Record<string, string>> = {
   'config-in-try-mode': 'Do not apply another config to the node until Talos has reverted this one.',
+  'talosconfig-expires': 'While it is valid, `talosctl config new FILE` gets a new one from a control plane.',
 };
 
 export function rulesWithoutFile(rules: readonly Rule[]): readonly Rule[] {
