@@ -34,3 +34,18 @@ test("the user's list serves a chart that needs its login, and hides no refusal"
   expect(await template(REMOTE, `${withoutList}; printf chart`)).toBe('chart');
   await expect(template(REMOTE, `${withoutList}; echo "no cached repo found" >&2; exit 1`)).rejects.toThrow('401');
 });
+
+const IN_REGISTRY = { chart: 'oci://registry.example/web' };
+
+test.each([
+  'GET https://registry.example/v2/web/manifests/1: response status code 403: denied',
+  'failed to authorize: failed to fetch oauth token: unexpected status: 401 Unauthorized',
+  'error getting credentials - err: exec: docker-credential-desktop: executable file not found',
+])('a public chart is fetched without the stored logins after: %s', async (error) => {
+  const refusal = `{ echo "Error: ${error}" >&2; exit 1; }`;
+  const isAnonymous = '[ -f "$DOCKER_CONFIG/config.json" ] && [ -f "$HELM_REGISTRY_CONFIG" ]';
+
+  expect(await template(IN_REGISTRY, `${isAnonymous} || ${refusal}; printf chart`)).toBe('chart');
+  expect(await template(IN_REGISTRY, `${isAnonymous} && ${refusal}; printf private`)).toBe('private');
+  await expect(template(IN_REGISTRY, refusal)).rejects.toThrow('stored logins');
+});
