@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { parseCredential, type CredentialKind } from './credential.ts';
+import { isMoreThanToken, parseCredential, unwrapped, type CredentialKind } from './credential.ts';
 
 const TOKEN = 'ghp_canary12345678';
 const AGE = `AGE-SECRET-KEY-1${'Q'.repeat(58)}`;
@@ -61,4 +61,26 @@ test.each<[CredentialKind, string, string]>([
   ['age-key', 'is not an age key', TOKEN],
 ])('a %s that %s is refused, and not quoted', (kind, cause, text) => {
   expect(() => parseCredential(kind, text, 'it')).toThrow(new RegExp(`^it ${cause}$`));
+});
+
+test.each([
+  'export GITHUB_TOKEN=VALUE',
+  "export X='VALUE' # for Flux",
+  'GIT_TOKEN="VALUE"',
+  'set GH=VALUE',
+  'set -gx GH VALUE',
+  '$env:GH = "VALUE";',
+  'token: VALUE',
+  'Authorization: Bearer VALUE',
+  '"VALUE" ',
+])('the token is found in %s, and only one of a known form is taken from a password', (form) => {
+  const [known, other] = [form.replace('VALUE', TOKEN), form.replace('VALUE', 'c2FtcGxl==')];
+
+  expect(parseCredential('password', known, 'it')).toBe(TOKEN);
+  expect(parseCredential('password', other, 'it')).toBe(other);
+  expect([unwrapped(other), isMoreThanToken(other)]).toEqual(['c2FtcGxl==', true]);
+});
+
+test.each(['c2FtcGxl==', 'key==', 'ATBB-a_b.c', 'token12'])('the token %s stays as it is', (token) => {
+  expect([unwrapped(token), isMoreThanToken(token)]).toEqual([token, false]);
 });

@@ -41,11 +41,30 @@ export function isToken(text: string): boolean {
   return /^(?:(?:gh[a-z]_|github_pat_|glpat-|gldt-)[\w.-]{8,}|[\da-f]{40})$/.test(text);
 }
 
+/** What a shell, an environment file, YAML or an HTTP header puts before a token. A base64 value may end in `=`, so one must follow. */
+const TOKEN_PREFIX =
+  /^(?:(?:(?:export|set|declare -x) +|\$env:)\w+ *=|(?:set(?:x|env| -[a-zA-Z]+)) +\w+ |(?:\w+_)?(?:token|pat|password|secret|key) *(?:=|: )|(?:(?:authorization|private-token): *)?(?:bearer|token) |private-token:) *(?=[^=\s])/i;
+
+/** The value without the line around it. Only a guess, since a password may have any form. */
+export function unwrapped(text: string): string {
+  // Web pages add zero-width characters, and `echo` on Windows keeps its quotes.
+  const line = unquoted(text.replaceAll(/\p{Cf}/gu, '').trim());
+  if (!TOKEN_PREFIX.test(line)) return line;
+  return unquoted(line.replace(TOKEN_PREFIX, '').replace(/;?(?:\s+#.*)?$/, ''));
+}
+
+function unquoted(text: string): string {
+  return text.replace(/^["'`“‘](.+)["'`”’]$/, '$1');
+}
+
+/** True if a value that should be a token has characters which no Git server puts into one. */
+export function isMoreThanToken(text: string): boolean {
+  return /[\s"'`:$<>]|=[^=]/.test(text);
+}
+
 /** Removes what was saved along with a password. Spaces alone stay, unless they surround a token: they may be a part of it. */
 export function barePassword(text: string): string {
-  // Web pages add zero-width characters, and `echo` on Windows keeps its quotes.
-  const visible = text.replaceAll(/\p{Cf}/gu, '').trim();
-  const token = visible.replace(/^(["'])(.*)\1$/, '$2');
+  const token = unwrapped(text);
   if (isToken(token)) return token;
   return /[\r\n\uFEFF]/.test(text) && !isKeyFile(text) ? text.trim() : text;
 }

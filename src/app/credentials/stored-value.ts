@@ -1,6 +1,6 @@
 /** Judges a value that `secrets set` has stored, by the use that the cluster file in the working directory has for it. */
 import { resolve } from 'node:path';
-import { CredentialError, parseCredential } from '../../base/credential.ts';
+import { CredentialError, parseCredential, unwrapped } from '../../base/credential.ts';
 import { gitOpsCredentials } from '../../spec/gitops.ts';
 import type { Host } from '../environment/host.ts';
 import { loadFile } from '../project/cluster-file.ts';
@@ -19,6 +19,10 @@ export async function warnOfStoredValue(host: Host, file: string, key: string, v
     const sent = parseCredential(kind, value, `the value of ${key}`);
     if (kind === 'password' && /^[ \t]|[ \t]$/.test(sent))
       host.say(`The value of ${key} begins or ends with white space, which counts as a part of the password.`);
+    if (kind === 'password' && !sent.includes('\n') && unwrapped(sent) !== sent.trim())
+      host.say(
+        `warning: the value of ${key} has quotes or a variable's name around it, which count as a part of the password\n  hint: Set it again with only the token.`,
+      );
   } catch (reason) {
     if (!(reason instanceof CredentialError)) throw reason;
     host.say(`warning: ${reason.message}, so Ichor will not send it\n  hint: ${reason.hint}`);

@@ -11,7 +11,7 @@ import { readTextFile } from '../../base/text-file.ts';
 import type { InitFlags } from '../commands/init.ts';
 import type { IchorContext } from '../context.ts';
 import { ask, NONE, type Prompts } from './prompts.ts';
-import { CredentialError, parseCredential } from '../../base/credential.ts';
+import { CredentialError, parseCredential, unwrapped } from '../../base/credential.ts';
 import { describeFileError } from '../../base/file-trouble.ts';
 import { hostKeysIn, knownHostsProblem } from '../../spec/known-hosts.ts';
 import { readInput } from '../input.ts';
@@ -117,7 +117,7 @@ function tokenAccess({ redactor }: IchorContext, { username }: RepositoryUrl, te
 
 function parseToken(text: string): string {
   try {
-    return parseCredential('token', text, 'the token');
+    return unwrapped(parseCredential('token', text, 'the token'));
   } catch (reason) {
     throw reason instanceof CredentialError ? wrong(reason.message, reason.hint) : reason;
   }
