@@ -249,11 +249,11 @@ test('local-path-provisioner is found, and its path is compared with the mount o
   const conditionNow = async (): Promise<Condition | undefined> =>
     (await conditionsOf(world)).get('feature-local-path');
   const config = featureFiles(world.cluster, 'local-path').find(({ name }) => name === 'config.yaml')?.document ?? {};
-  const place = '/api/v1/namespaces/local-path-storage/configmaps/local-path-config';
+  const place = '/api/v1/namespaces/storage/configmaps/local-path-config';
   const absent = await conditionNow();
 
   world.put('/apis/storage.k8s.io/v1/storageclasses/local-path', { provisioner: 'rancher.io/local-path' });
-  world.put('/apis/apps/v1/namespaces/local-path-storage/deployments/local-path-provisioner', {
+  world.put('/apis/apps/v1/namespaces/storage/deployments/local-path-provisioner', {
     spec: { template: { metadata: { labels: { app: 'local-path-provisioner' } } } },
   });
   world.put(place, config);
@@ -271,9 +271,9 @@ test('local-path-provisioner is found, and its path is compared with the mount o
     message: 'not installed in the cluster: `ichor export feature local-path` writes the files to install it',
   });
   expect(absent?.evidence).toEqual([
-    'cp-1: there is no ConfigMap local-path-config in local-path-storage',
+    'cp-1: there is no ConfigMap local-path-config in any namespace',
     'cluster: no StorageClass has the provisioner rancher.io/local-path',
-    'cluster: there are no pods app=local-path-provisioner in local-path-storage',
+    'cluster: there are no pods app=local-path-provisioner in any namespace',
     'cp-1: the volume u-data is ready',
   ]);
   expect(installed).toMatchObject({
@@ -282,7 +282,7 @@ test('local-path-provisioner is found, and its path is compared with the mount o
       'cp-1: the volume u-data is ready',
       'cp-1: local-path-provisioner creates volumes in /var/mnt/data, where u-data is mounted',
       'cluster: StorageClass local-path has the provisioner rancher.io/local-path',
-      'cluster: 1 of 1 pods app=local-path-provisioner in local-path-storage are Ready',
+      'cluster: 1 of 1 pods app=local-path-provisioner in storage are Ready',
     ],
   });
   expect(observation.nodes[0]?.facts.volumes).toMatchObject({

@@ -11,7 +11,14 @@ export const METRICS_SERVER: FeatureDefinition = {
   title: 'metrics-server, with verifiable kubelet serving certificates',
   options: {},
   config: ({ node }) => ({ documents: [kubeletArguments(node, { 'rotate-server-certificates': 'true' })] }),
-  checks: () => [{ kind: 'pods', namespace: 'kube-system', selector: 'k8s-app=metrics-server' }],
+  checks: () => [
+    {
+      kind: 'pods',
+      namespace: 'kube-system',
+      selector: 'k8s-app=metrics-server',
+      chartSelector: 'app.kubernetes.io/name=metrics-server',
+    },
+  ],
   addon: () => ({
     // Install the approver first, because the kubelets' certificates are not signed until it runs.
     manifests: [

@@ -59,7 +59,7 @@ export type ClusterProbe =
   | { readonly kind: 'storage-class'; readonly provisioner: string }
   /** Longhorn considers its nodes Ready and their disks schedulable. */
   | { readonly kind: 'longhorn-disks' }
-  /** A matching pod is Running and Ready. `chartSelector` gives the Helm chart's labels, if they differ. */
+  /** A matching pod is Running and Ready, in `namespace` or else in any other. `chartSelector` gives the Helm chart's labels, if they differ. */
   | {
       readonly kind: 'pods';
       readonly namespace: string;
@@ -135,7 +135,7 @@ export function describeProbe(probe: Probe): string {
     case 'longhorn-disks':
       return 'Longhorn can use the disks of its nodes';
     case 'pods':
-      return `pods ${probe.selector} in ${probe.namespace} are Running`;
+      return `pods ${probe.selector} are Running`;
     case 'unseen':
       return `not verified by Ichor: ${probe.what}`;
   }

@@ -5,7 +5,7 @@ import type { Cluster } from '../../spec/model.ts';
 import { featuresOf } from '../../spec/node-features.ts';
 import type { FeatureDefinition } from '../../catalog/features/feature.ts';
 import { IchorError, messageOf } from '../../base/errors.ts';
-import type { ConfigMap } from '../../kubernetes/port.ts';
+import type { ConfigMap, KubernetesSession, NamespacedName } from '../../kubernetes/port.ts';
 import type { HealthCheck, HealthInput } from '../check.ts';
 import { createNodeReaders } from '../probes/node-readers.ts';
 import { extensionServices } from './extension-services.ts';
@@ -90,7 +90,7 @@ function clusterFacts({ kubernetes, signal }: HealthInput): ClusterFacts {
     async configMap(place) {
       if (kubernetes.kind === 'closed') throw new IchorError('unreachable', kubernetes.why);
       const key = `${place.namespace}/${place.name}`;
-      const known = configMaps.get(key) ?? kubernetes.session.configMap(place, { signal });
+      const known = configMaps.get(key) ?? findConfigMap(kubernetes.session, place, signal);
       configMaps.set(key, known);
       return known;
     },
@@ -98,3 +98,16 @@ function clusterFacts({ kubernetes, signal }: HealthInput): ClusterFacts {
 }
 
 type ListNodes = Extract<HealthInput['kubernetes'], { readonly kind: 'open' }>['session']['nodes'];
+
+/** A feature that somebody else has installed may be in any namespace. */
+async function findConfigMap(
+  session: KubernetesSession,
+  place: NamespacedName,
+  signal: AbortSignal,
+): Promise<ConfigMap | undefined> {
+  const usual = await session.configMap(place, { signal });
+  if (usual !== undefined) return usual;
+  const query = { apiVersion: 'v1', plural: 'configmaps', fieldSelector: `metadata.name=${place.name}` };
+  const namespace = (await session.objects.list(query, { signal }))[0]?.metadata.namespace;
+  return namespace === undefined ? undefined : session.configMap({ ...place, namespace }, { signal });
+}

@@ -40,18 +40,31 @@ export async function askClusterProbe(
     }
     case 'longhorn-disks':
       return judgeLonghorn(await session.longhornNodes({ signal }));
-    case 'pods': {
-      const { namespace, selector, chartSelector } = probe;
-      const labelled = (labelSelector: string): Promise<readonly KubernetesPod[]> =>
-        session.pods({ namespace, labelSelector }, { signal });
-      const own = await labelled(selector);
-      const pods = own.length > 0 || chartSelector === undefined ? own : await labelled(chartSelector);
-      if (pods.length === 0) return waits(`there are no pods ${selector} in ${namespace}`);
-      const ready = pods.filter(({ conditions }) => isTrue(conditions, 'Ready')).length;
-      const text = `${ready} of ${pods.length} pods ${selector} in ${namespace} are Ready`;
-      return ready === pods.length ? holds(text) : waits(text);
-    }
+    case 'pods':
+      return askPods(probe, session, signal);
   }
+}
+
+/** The pods may be in any namespace. Those in the usual one count first. */
+async function askPods(
+  { namespace: usual, selector, chartSelector }: Extract<ClusterProbe, { readonly kind: 'pods' }>,
+  session: KubernetesSession,
+  signal: AbortSignal,
+): Promise<ProbeAnswer> {
+  for (const labelSelector of chartSelector === undefined ? [selector] : [selector, chartSelector]) {
+    const labelled = (namespace: string): Promise<readonly KubernetesPod[]> =>
+      session.pods({ namespace, labelSelector }, { signal });
+    let [namespace, pods] = [usual, await labelled(usual)];
+    if (pods.length === 0) {
+      const [other] = await session.objects.list({ apiVersion: 'v1', plural: 'pods', labelSelector }, { signal });
+      if (other?.metadata.namespace === undefined) continue;
+      [namespace, pods] = [other.metadata.namespace, await labelled(other.metadata.namespace)];
+    }
+    const ready = pods.filter(({ conditions }) => isTrue(conditions, 'Ready')).length;
+    const text = `${ready} of ${pods.length} pods ${labelSelector} in ${namespace} are Ready`;
+    return ready > 0 && ready === pods.length ? holds(text) : waits(text);
+  }
+  return waits(`there are no pods ${selector} in any namespace`);
 }
 
 /** A removed node never becomes Ready again, and has a rule of its own. */

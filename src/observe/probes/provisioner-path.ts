@@ -23,11 +23,11 @@ const paths = z.object({
 const schema = paths.extend({ storageClassConfigs: z.record(z.string(), paths).optional() });
 
 export function judgeProvisionerPath(probe: ProvisionerPath, facts: PathFacts): ProbeAnswer {
-  const { namespace, configMap, volume } = probe;
+  const { configMap, volume } = probe;
   const { config, mountedAt, nodeName } = facts;
-  if (config === undefined) return waits(`there is no ConfigMap ${configMap} in ${namespace}`);
+  if (config === undefined) return waits(`there is no ConfigMap ${configMap} in any namespace`);
   const folders = foldersOf(config, nodeName);
-  if (folders === undefined) return fails(`the config.json of ConfigMap ${configMap} in ${namespace} cannot be read`);
+  if (folders === undefined) return fails(`the config.json of ConfigMap ${configMap} cannot be read`);
   if (folders.length === 0)
     return fails(
       `local-path-provisioner refuses volumes here: its nodePathMap names neither ${nodeName} nor a default`,
