@@ -69,6 +69,7 @@ export async function readLiveAddon(server: ObjectServer, query: AddonQuery, sig
   const addon = { name, inventory, release, latest: history.at(-1), released, plain };
   const core = [
     ...(main === undefined ? [] : [main]),
+    ...(release === undefined && recipe !== undefined ? await plainFluxInstance(recipe, kinds, signal) : []),
     ...released.flatMap(({ live }) => live ?? []).filter(({ kind }) => !NEVER_PRUNED.has(kind)),
     ...[...plain, ...given].flatMap(({ live }) => live ?? []).filter(({ kind }) => isCoreKind(kind)),
   ];
@@ -78,6 +79,23 @@ export async function readLiveAddon(server: ObjectServer, query: AddonQuery, sig
       ? workloadVersion(main)
       : runningVersion({ ...addon, otherOwner }, core);
   return { ...addon, core: [...new Map(core.map((live) => [live.metadata.uid, live])).values()], otherOwner, version };
+}
+
+/** The object of the chart flux-instance, where Git has it as a plain manifest. That chart has no workload to tell its owner. */
+async function plainFluxInstance(
+  { item, source }: Recipe,
+  kinds: KindResolver,
+  signal: AbortSignal,
+): Promise<readonly LiveObject[]> {
+  if (item?.role !== 'flux' || source.kind !== 'chart' || !source.chart.endsWith('flux-instance')) return [];
+  const reference = {
+    apiVersion: 'fluxcd.controlplane.io/v1',
+    kind: 'FluxInstance',
+    namespace: source.namespace,
+    name: 'flux',
+  };
+  const { live } = await kinds.find(reference, { signal });
+  return live === undefined || markedRelease(live) !== undefined ? [] : [live];
 }
 
 /** Looks up the live object for each manifest. As in Helm, the namespace defaults to the release's. */

@@ -284,3 +284,27 @@ test("a helmfile's hooks are something to check, and no fault of the chain", asy
   expect(chainFindings).toBeUndefined();
   expect(notes).toContainEqual(expect.objectContaining({ what: expect.stringContaining('`hooks` of cilium') }));
 });
+
+test('a FluxInstance as a plain manifest becomes a release after its operator, or is named', async () => {
+  const folder = 'kubernetes/apps/flux-system/flux-instance';
+  const { instance } = parse(EXAMPLE[`${folder}/helmrelease.yaml`] ?? '').spec.values;
+  const spec = { distribution: { version: '2.x', registry: 'ghcr.io/fluxcd' }, ...instance };
+  const metadata = { name: 'flux', namespace: 'flux-system' };
+  const manifest = stringify({ apiVersion: 'fluxcd.controlplane.io/v1', kind: 'FluxInstance', metadata, spec });
+  const withText = (text: string) => imported('talhelper', { ...EXAMPLE, [`${folder}/helmrelease.yaml`]: text });
+
+  expect(await withText(manifest)).toEqual({
+    bootstrap: {
+      ...BY_NAME,
+      releases: [
+        ...NAMES.slice(0, -1),
+        expect.objectContaining({ name: 'flux-instance', version: '0.58.1', values: { instance: spec } }),
+      ],
+    },
+    gitops: FLUX,
+    lost: [],
+  });
+  expect((await withText(manifest.replace('main', '${BRANCH}'))).lost.join()).toMatch(
+    /FluxInstance in .*has variables/,
+  );
+});

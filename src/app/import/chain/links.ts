@@ -27,6 +27,8 @@ export interface Links {
   readonly crds: readonly (string | Fields)[];
   readonly releases: readonly (string | Fields)[];
   readonly namespaces: readonly string[];
+  /** The names of the releases' charts. */
+  readonly names: readonly string[];
   readonly roles: readonly BootstrapChart['provides'][];
   /** The HelmReleases and Applications behind the items. */
   readonly charts: readonly DeployedChart[];
@@ -76,6 +78,7 @@ export function linksOfHelmfiles(
     crds: listed('crds').length > 0 ? items('crds') : crdsFor(values, found, releases),
     releases: items('releases'),
     namespaces: releases.flatMap(({ namespace }) => namespace ?? []),
+    names: releases.map(({ name, chart = name }) => chart.split('/').at(-1) ?? name),
     roles: releases.map(roleOf),
     charts,
     files,
@@ -98,13 +101,8 @@ function isAbsent(release: Named, { addons }: Found): boolean {
 
 /** Of a running cluster, `network.cni` and `gitops` already describe the CNI and a GitOps tool without an operator. */
 export function linksOfCharts(found: Found): Links {
-  const { kubernetes, addons, inGit } = found;
-  const hasRepository = Object.values(addons?.gitops ?? {}).some((tool) => mapAt(tool)['repo'] !== undefined);
-  const running = (addons?.charts ?? []).flatMap((chart) => {
-    const held = pick(inGit, found, ({ name }) => name === chart.name);
-    return held.length === 0 && hasRepository ? chart : held;
-  });
-  const first = (test: (chart: DeployedChart) => boolean) => pick(addons === undefined ? inGit : running, found, test);
+  const { kubernetes, addons } = found;
+  const first = (test: (chart: DeployedChart) => boolean) => [deployedChart(found, test) ?? []].flat();
   const named = (...names: readonly string[]) => first((chart) => names.includes(chartName(chart)));
   const cni = addons === undefined ? first((chart) => lacksCni(kubernetes, { name: chartName(chart) })) : [];
   const dns = kubernetes.coreDns || manifestsInstall(kubernetes.manifests, 'coredns') ? [] : named('coredns');
@@ -120,14 +118,26 @@ export function linksOfCharts(found: Found): Links {
     crds,
     releases: charts.map(releaseItem),
     namespaces: charts.map(({ source }) => source.namespace),
+    names: charts.map(chartName),
     roles: charts.map((chart) => roleOf({ name: chartName(chart) })),
     charts,
     files: [],
   };
 }
 
+/** The nearest chart in Git that passes the test. Of a running cluster, only what it runs counts. */
+export function deployedChart(found: Found, test: (chart: DeployedChart) => boolean): DeployedChart | undefined {
+  const { addons, inGit } = found;
+  const hasRepository = Object.values(addons?.gitops ?? {}).some((tool) => mapAt(tool)['repo'] !== undefined);
+  const running = (addons?.charts ?? []).flatMap((chart) => {
+    const held = pick(inGit, found, ({ name }) => name === chart.name);
+    return held.length === 0 && hasRepository ? chart : held;
+  });
+  return pick(addons === undefined ? inGit : running, found, test)[0];
+}
+
 /** The file shows only the name, so it states a role that the name does not give away. */
-function releaseItem(chart: DeployedChart): string | Fields {
+export function releaseItem(chart: DeployedChart): string | Fields {
   const { name } = chart;
   const role = roleOf({ name: chartName(chart) });
   return role === roleOf({ name }) ? name : { name, provides: role ?? 'nothing' };

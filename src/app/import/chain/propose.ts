@@ -13,6 +13,7 @@ import type { RunningAddons } from '../addons/addon-keys.ts';
 import type { CheckedFile } from '../report.ts';
 import { deployedCharts } from './charts.ts';
 import { pathFromHome, type Clone } from './clone.ts';
+import { withFluxInstance } from './flux-instance.ts';
 import { linksOfCharts, linksOfHelmfiles, type Found, type Links } from './links.ts';
 import { findNamespaces, findSecrets, type FoundSecret } from './prerequisites.ts';
 import { unreadFiles } from './unread.ts';
@@ -34,7 +35,7 @@ interface Chain {
 
 const NO_ADDONS: RunningAddons = { installations: [], notes: [] };
 const RELEVANT_FILE =
-  /fluxcd\.io\/|argoproj\.io\/|configMapGenerator|^namespace:|^kind: ['"]?(Secret|ConfigMap|Namespace)/m;
+  /fluxcd\.(?:controlplane\.)?io\/|argoproj\.io\/|configMapGenerator|^namespace:|^kind: ['"]?(Secret|ConfigMap|Namespace)/m;
 
 /**
  * Passes `write` the add-ons with the chain, and without the keys that it replaces. If the written file is refused for a helmfile, tries again
@@ -60,9 +61,10 @@ export async function writeWithChain<Written extends CheckedFile>(
   for (const refused: string[] = []; ;) {
     const own = [...notes];
     const onLost = (why: string): void => void own.push(lostNote('the helmfile', why));
-    const links =
+    const ofCharts =
       (await unlessUnreadable('the helmfile', own, () => clone && linksOfHelmfiles(clone, found, refused, onLost))) ??
       linksOfCharts(found);
+    const links = withFluxInstance(ofCharts, found, documents, own);
     const isEmpty = links.crds.length + links.releases.length === 0;
     const chain = { links, clone, secrets: isEmpty ? [] : findSecrets(documents, links.charts, found.near, keys) };
     const before = addons ?? NO_ADDONS;
