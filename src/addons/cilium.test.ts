@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { loadSound, spoiled } from '../../test/support/cluster-file.ts';
+import { fieldsOf } from '../base/record.ts';
 import type { LiveAddon } from './live-addon.ts';
 import { recipesOf } from './recipes.ts';
 import { buildChartRequest, releaseChanges } from './release-changes.ts';
@@ -66,4 +67,19 @@ test.each([
 
   expect(buildChartRequest(recipe, addon)?.values['underlayProtocol']).toBe(expected);
   expect(releaseChanges(recipe, addon)).toEqual(running ? [] : ['create the Helm release cilium']);
+});
+
+test.each([
+  ['1.20.6', 'bpf: { datapathMode: netkit }', undefined],
+  ['1.21.0', 'bpf: { datapathMode: netkit }', false],
+  ['1.21.0-pre.4', 'enableIPv4BIGTCP: true', false],
+  ['1.22.x', 'bandwidthManager: { enabled: true, bbr: true }', false],
+  ['1.21.0', 'bandwidthManager: { enabled: true }', undefined],
+  ['1.21.0', 'bpf: { masquerade: true }', true],
+  ['1.21.0', 'bpf: { datapathMode: netkit, hostLegacyRouting: true }', true],
+])('chart %s with %s gets `bpf.hostLegacyRouting: %s`', async (version, values, expected) => {
+  const network = `  kubeProxy: false\n  cni: { cilium: { values: { ${values} } } }\n  vip:`;
+  const [recipe] = recipesOf(await loadSound(spoiled(['  vip:', network])));
+
+  expect(fieldsOf(recipe?.sourceFor?.(version).values['bpf'])['hostLegacyRouting']).toBe(expected);
 });

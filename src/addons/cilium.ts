@@ -2,7 +2,7 @@
 import { isAtLeastMinor, tryParseVersion } from '../catalog/version.ts';
 import { fieldsOf, type Fields } from '../base/record.ts';
 import { isPath, locateChart } from '../spec/chart-mirror.ts';
-import { valueNeedingBpfRouting } from '../spec/cilium-routing.ts';
+import { valueLackingBpfRouting, valueNeedingBpfRouting } from '../spec/cilium-routing.ts';
 import type { Cluster, CniWants } from '../spec/model.ts';
 import { merge } from '../base/merge.ts';
 import type { ChartSource, Recipe } from './recipe.ts';
@@ -55,8 +55,12 @@ export function ciliumRecipe(cluster: Cluster, { version, values = {}, mirror }:
     ...(routesByBpf && { digestedSource: sourceWith(AGENT_CAPABILITIES, true) }),
     ...(allowsLegacy && { keptValues: LEGACY_ROUTING }),
     ...(isIpv6Only && { firstValues: IPV6_TUNNEL }),
-    // Charts before 1.19 do not grant SYSLOG.
-    sourceFor: (chart) => sourceWith([...AGENT_CAPABILITIES, ...(/^v?1\.1[0-8]\b/.test(chart) ? [] : ['SYSLOG'])]),
+    sourceFor(chart) {
+      // Charts before 1.19 do not grant SYSLOG.
+      const source = sourceWith([...AGENT_CAPABILITIES, ...(/^v?1\.1[0-8]\b/.test(chart) ? [] : ['SYSLOG'])]);
+      if (valueLackingBpfRouting(values, chart) === undefined) return source;
+      return { ...source, values: merge(source.values, { bpf: { hostLegacyRouting: false } }) };
+    },
     objects: [],
   };
 }
@@ -69,7 +73,8 @@ export function loadsModules(values: Fields): boolean {
 }
 
 /** Lists the settings that the Cilium agent needs on Talos and that `values` lacks. */
-export function missingForTalos({ network }: Cluster, values: Fields): readonly string[] {
+export function missingForTalos({ network }: Cluster, values: Fields, version?: string): readonly string[] {
+  const needing = valueLackingBpfRouting(values, version);
   const cgroup = fieldsOf(values['cgroup']);
   const replaces = String(values['kubeProxyReplacement'] ?? false) === 'true';
   return [
@@ -82,6 +87,9 @@ export function missingForTalos({ network }: Cluster, values: Fields): readonly 
     ...(network.kubeProxy || values['k8sServiceHost'] !== undefined
       ? []
       : ['`k8sServiceHost: localhost` and `k8sServicePort: 7445`']),
+    ...(needing === undefined
+      ? []
+      : [`\`bpf.hostLegacyRouting: false\`, which \`${needing}\` needs from Cilium 1.21 on`]),
   ];
 }
 

@@ -117,7 +117,7 @@ function resolveVariables(found: GitChart, wants: CniWants, cluster: Cluster): C
     ...differentKeys(wants.values ?? {}, values, ''),
   ];
   const isCilium = wants.product === 'cilium';
-  const missing = isCilium ? missingForTalos(cluster, values) : [];
+  const missing = isCilium ? missingForTalos(cluster, values, version) : [];
   const needsCrds = isCilium ? valuesNeedingCrds(values, []) : [];
   return {
     kind: 'held',

@@ -4,6 +4,7 @@ import { loadsModules } from '../../addons/cilium.ts';
 import type { Recipe } from '../../addons/recipe.ts';
 import type { Manifest } from '../../kubernetes/port.ts';
 import { byRule } from '../../reference/rules/rules.ts';
+import { valueLackingBpfRouting } from '../../spec/cilium-routing.ts';
 import type { Finding } from '../../spec/finding.ts';
 
 /** The values and settings that give the agents another address of the API than its Service. */
@@ -11,7 +12,7 @@ const API_ADDRESS = /k8sServiceHost|KUBERNETES_SERVICE_HOST|apiServerURLs|k8s-ap
 
 /** `objects` are the rendered chart, and `forecast` is the cluster before it. */
 export function ciliumFindings(
-  { title, item, source }: Recipe,
+  { title, item, source, version }: Recipe,
   objects: readonly Manifest[],
   forecast: Forecast,
 ): readonly Finding[] {
@@ -24,6 +25,16 @@ export function ciliumFindings(
         certain: 'always',
         message: `the agents of ${title} ask for SYS_MODULE, which Talos grants to no pod`,
         hint: 'Set `securityContext.capabilities` without it, or use `cni: cilium`.',
+      },
+    ];
+  const needing = valueLackingBpfRouting(source.values, version);
+  // The chart may choose the routing by itself, as with `upgradeCompatibility`.
+  if (needing !== undefined && !rendered.includes('"enable-host-legacy-routing":"false"'))
+    return [
+      {
+        ...byRule('bootstrap-fails'),
+        message: `the agents of ${title} need eBPF host routing for \`${needing}\`, and it is off by default from Cilium 1.21 on`,
+        hint: 'Set `bpf.hostLegacyRouting: false` in its values.',
       },
     ];
   if (forecast.mayHaveKubeProxy || API_ADDRESS.test(JSON.stringify(source.values) + rendered)) return [];

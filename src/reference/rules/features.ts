@@ -43,7 +43,7 @@ export const FEATURE_RULES = {
   ],
   'feature-taint': [
     'warning',
-    'A patch taints a storage node. The add-on tolerates only the taints under `taints`, so its volumes do not work there.',
+    'A patch taints a storage or GPU node. The add-on tolerates only the taints under `taints`, so it does not work there.',
     'Move the taint to `taints`, or leave the node out of the feature.',
     'advice',
   ],
@@ -81,6 +81,11 @@ export const FEATURE_RULES = {
     'Values are nested under a key that the add-on does not have, as for an umbrella chart.',
     'Move them to the top level, or name their file as `FILE#KEY`.',
     'no-effect',
+  ],
+  'cilium-node-ports': [
+    'notice',
+    "Cilium's `nodePort.addresses` has no node's address, so host ports and NodePorts do not answer there.",
+    "Add the nodes' subnet.",
   ],
   'cilium-api-address': [
     'warning',
@@ -162,6 +167,12 @@ export const FEATURE_RULES = {
     'error',
     "The Proxmox CSI driver does not know a node's Proxmox host.",
     'Set `proxmox.node`, or exclude the node with `nodes`.',
+  ],
+  'proxmox-csi-trust': [
+    'warning or notice',
+    'The Proxmox CSI driver trusts only public CAs. It is a warning if the file has `proxmox.fingerprint` or `proxmox.ca` for that host.',
+    'Mount the CA through the values of the chart, or set `insecure: true`.',
+    { breaks: ['addon-install'] },
   ],
   'proxmox-csi-url': ['error', 'The Proxmox CSI driver has no API URL.', 'Set the option `url`.'],
   'ts-accept-own': [

@@ -55,7 +55,9 @@ export function ciliumAnnotations(version: string | undefined, values: Tree): Tr
     isOn(values, 'enableIPv4BIGTCP') ||
     isOn(values, 'enableIPv6BIGTCP') ||
     (textAt(values, 'bpf', 'datapathMode') ?? '').startsWith('netkit');
-  const lacksBpfRouting = needsBpfRouting && isOn(values, 'bpf.hostLegacyRouting');
+  // Legacy host routing is the default from 1.21 on (cilium/cilium#47631).
+  const isLegacyByDefault = Number(/^v?1\.(\d+)/.exec(version ?? '')?.[1]) >= 21;
+  const lacksBpfRouting = needsBpfRouting && isOn(values, 'bpf.hostLegacyRouting', isLegacyByDefault);
   const crashes = routesInTunnel || lacksBpfRouting || (asksForModules && !isOn(values, 'securityContext.privileged'));
   return { [VERSION]: version, ...(crashes && { [CRASHES]: 'true' }) };
 }

@@ -1,8 +1,8 @@
-/** Detects Cilium chart values that contradict the cluster, Talos or each other. Names and defaults follow charts 1.17 to 1.20. */
+/** Detects Cilium chart values that contradict the cluster, Talos or each other. Names and defaults follow charts 1.17 to 1.20, and 1.21's routing. */
 import type { Fields } from '../../base/record.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import { valueAt } from '../../talos/effective/accessors.ts';
-import { valueNeedingBpfRouting } from '../cilium-routing.ts';
+import { hasLegacyRoutingByDefault, valueNeedingBpfRouting } from '../cilium-routing.ts';
 import { isInside } from '../ip.ts';
 import { controlPlanes, wantedIp } from '../model.ts';
 import {
@@ -13,7 +13,8 @@ import {
   type ValuesContext,
 } from './values-problem.ts';
 import { hasUnknownContent } from '../../catalog/manifest-urls.ts';
-import { mayBringCrdsBeforeCni } from '../bootstrap/roles.ts';
+import { addressesOutsideNodePorts } from '../cilium-host-ports.ts';
+import { cniWants, mayBringCrdsBeforeCni } from '../bootstrap/roles.ts';
 
 type OptionalProblems = readonly (ValuesProblem | false)[];
 
@@ -22,6 +23,7 @@ export function ciliumProblems(context: ValuesContext): readonly ValuesProblem[]
     apiAddressProblems,
     talosCompatibilityProblems,
     hostRoutingProblems,
+    nodePortProblems,
     podRangeProblems,
     dependencyProblems,
     crdProblems,
@@ -165,7 +167,10 @@ function hostRoutingProblems({ cluster, kubernetes, values }: ValuesContext): Op
   if (needing !== undefined && isOn(values, legacy))
     return [fatal(badValueProblem(legacy, `cannot be combined with \`${needing}\`, so the agents do not start`))];
   const forwards = cluster.nodes.some((node) => cluster.configOf(node)?.kubernetes.forwardsDnsToHost);
-  if (kubernetes.kubeProxy || !isOn(values, 'bpf.masquerade') || !forwards || !kubernetes.coreDns) return [];
+  const masquerades = hasLegacyRoutingByDefault(cniWants(cluster.network.cni)?.version)
+    ? !isOff(values, 'bpf.masquerade')
+    : isOn(values, 'bpf.masquerade');
+  if (kubernetes.kubeProxy || !masquerades || !forwards || !kubernetes.coreDns) return [];
   const harm = "which is known to cut CoreDNS off from Talos' host DNS";
   if (needing !== undefined)
     return [badValueProblem(needing, `needs eBPF host routing, ${harm}`, `Set ${STOP_FORWARDING}.`)];
@@ -176,6 +181,21 @@ function hostRoutingProblems({ cluster, kubernetes, values }: ValuesContext): Op
         `is false with \`bpf.masquerade\`, ${harm}`,
         `Remove the value, or set ${STOP_FORWARDING}.`,
       ),
+  ];
+}
+
+/** The ranges may leave out some nodes on purpose. If they have none, the subnet has most likely changed. */
+function nodePortProblems({ cluster, kubernetes, values }: ValuesContext): OptionalProblems {
+  const addresses = cluster.nodes.flatMap((node) => wantedIp(node) ?? []);
+  const outside = addressesOutsideNodePorts(values, addresses);
+  if (kubernetes.kubeProxy || outside.length === 0 || outside.length < addresses.length) return [];
+  return [
+    {
+      ...byRule('cilium-node-ports'),
+      value: 'nodePort.addresses',
+      message: `\`nodePort.addresses\` has no node's address, so host ports and NodePorts do not answer at ${outside[0]}`,
+      hint: `Add ${cluster.network.subnet ?? "the nodes' subnet"} to it.`,
+    },
   ];
 }
 
