@@ -11,6 +11,10 @@ import { fieldsOf, textField, type Fields } from '../base/record.ts';
 import type { ChartSource, Recipe, SecretRecipe } from './recipe.ts';
 
 const NAMESPACE = 'argocd';
+/** The chart of a first install, with Argo CD 3.6.1. */
+const CHART = '10.17.1';
+/** A mirror may have only the version that Ichor used to ask for. */
+const MIRRORED_CHART = '10.1.1';
 const LOCAL_CLUSTER = 'https://kubernetes.default.svc';
 const DEFAULT_RELEASE = 'argocd';
 /** Set unless the file names the release. With a name, the chart must name the workloads as it does for that release in Git. */
@@ -41,7 +45,9 @@ export function argoCdRecipe(cluster: Cluster, wants: ArgoCdWants, running?: str
     product: 'argocd',
     title: 'Argo CD',
     ...(version === undefined ? {} : { version }),
-    ...(manifests === undefined && !isPath(mirror?.chart ?? '') ? { latest: '10.1.1' } : {}),
+    ...(manifests === undefined && !isPath(mirror?.chart ?? '')
+      ? { latest: mirror === undefined ? CHART : MIRRORED_CHART }
+      : {}),
     // The name counts only for a first install, so a new one must not look like an update.
     ...(release !== undefined && { digestedSource: chart(undefined), keptValues: DEFAULT_NAMES }),
     source:

@@ -12,6 +12,7 @@ import type {
 import { findFeature } from '../catalog/features/features.ts';
 import { CONTROL_PLANE_TAINT } from '../catalog/features/in-cluster.ts';
 import { getsDirectory, LOCAL_PATH } from '../catalog/features/local-path.ts';
+import { hadPlainVar, LONGHORN } from '../catalog/features/longhorn.ts';
 import type { KernelModule } from '../catalog/hardware/profile.ts';
 import { compareVersions } from '../catalog/version.ts';
 import { isVirtual } from './is-virtual.ts';
@@ -20,7 +21,7 @@ import { declaredVolumes } from './node-volumes.ts';
 import { VARIABLES } from './patch-variables.ts';
 import { parseSecretReference } from './secret-reference.ts';
 import { KEY_SAMPLE, TEXT_SAMPLE, variableSamples } from './variable-samples.ts';
-import type { VirtualMachine } from './virtual-machine.ts';
+import type { ProxmoxApi, VirtualMachine } from './virtual-machine.ts';
 import { hasKubeletFields } from './deleted-documents.ts';
 import { patchedValues, patchesMention } from './patched.ts';
 
@@ -60,6 +61,11 @@ export function featuresOf(
 /** True if local-path gives the node a directory volume, because the file declares no volume for it. */
 export function hasDefaultDirectory(cluster: Cluster, node: NodeSpec): boolean {
   return featuresOf(cluster, node).some(({ definition, use }) => definition === LOCAL_PATH && getsDirectory(use));
+}
+
+/** True if a running node may have `mount.secure: false` on EPHEMERAL from Longhorn's feature. */
+export function mayHavePlainVar(cluster: Cluster, node: NodeSpec): boolean {
+  return featuresOf(cluster, node).some(({ definition, use }) => definition === LONGHORN && hadPlainVar(use));
 }
 
 export interface InstalledFeature {
@@ -204,8 +210,13 @@ function proxmoxLocation({ host, vmid, api }: VirtualMachine): NonNullable<Featu
   return {
     ...(host === undefined ? {} : { host }),
     ...(vmid === undefined ? {} : { vmid }),
-    ...(api === undefined ? {} : { url: `https://${api.host}:${api.port}` }),
+    ...(api === undefined ? {} : { url: `https://${api.host}:${api.port}`, trust: trustOf(api) }),
   };
+}
+
+function trustOf({ fingerprint, ca }: ProxmoxApi): 'fingerprint' | 'ca' | 'system' {
+  if (fingerprint !== undefined) return 'fingerprint';
+  return ca === undefined ? 'system' : 'ca';
 }
 
 /** An extension, kernel argument, module or sysctl that a feature requires. */

@@ -13,6 +13,7 @@ import { createStepPreparation } from '../../src/app/runs/image-factory.ts';
 import { bootImage } from '../../src/app/runs/proxmox.ts';
 import { imageOf, wantedImages } from '../../src/images/node-image.ts';
 import { createOlderForms, renderAll } from '../../src/observe/machine-config/render-nodes.ts';
+import { mayHavePlainVar } from '../../src/spec/node-features.ts';
 import { defaultsOf } from '../../src/observe/machine-config/talos-defaults.ts';
 import { createInProcessKubernetesConnector } from '../../src/kubernetes/in-process.ts';
 import type { WantedConfig } from '../../src/observe/machine-config/wanted-config.ts';
@@ -247,7 +248,9 @@ export async function operatorWorld(
       // What another tool made has no other words for it.
       const older = config !== made.config || options.configs?.has(node.name) === true ? () => [] : olderOf(node);
       const others = released === undefined ? {} : { released, gates };
-      return [[node.name, { config, talos: node.talos, imageNeeds, older, defaults: defaultsOf(node), ...others }]];
+      const kept = mayHavePlainVar(cluster, node) && { keepsPlainVar: true as const };
+      const defaults = defaultsOf(node);
+      return [[node.name, { config, talos: node.talos, imageNeeds, older, defaults, ...others, ...kept }]];
     }),
   );
   const connector = createInProcessConnector({ clock, network });

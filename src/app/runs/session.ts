@@ -10,6 +10,7 @@ import { createLifecycle, type Lifecycle, type LifecycleDeps } from '../../lifec
 import { NodeSessions } from '../../observe/discovery/node-sessions.ts';
 import { createDigest } from '../../observe/machine-config/digest.ts';
 import { createOlderForms, renderAll, type OpenedSecrets } from '../../observe/machine-config/render-nodes.ts';
+import { mayHavePlainVar } from '../../spec/node-features.ts';
 import { defaultsOf } from '../../observe/machine-config/talos-defaults.ts';
 import type { WantedConfig } from '../../observe/machine-config/wanted-config.ts';
 import { withEffectiveNetwork } from '../../render/configured.ts';
@@ -249,7 +250,8 @@ export function wantedConfigs(
       const older = olderOf(node);
       const defaults = defaultsOf(node);
       const others = released === undefined ? {} : { released, gates };
-      return [[node.name, { config, talos: node.talos, imageNeeds, ephemeral, older, defaults, ...others }]];
+      const kept = mayHavePlainVar(cluster, node) && { keepsPlainVar: true as const };
+      return [[node.name, { config, talos: node.talos, imageNeeds, ephemeral, older, defaults, ...others, ...kept }]];
     }),
   );
 }

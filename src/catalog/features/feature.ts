@@ -56,7 +56,13 @@ export interface FeatureNode {
   /** True if the node was selected explicitly: by `nodes`, or on the node or its class. False if the feature is cluster-wide. */
   readonly isChosen?: boolean;
   /** The location of the node's VM on Proxmox VE, if the cluster file gives it. */
-  readonly proxmox?: { readonly host?: string; readonly vmid?: number; readonly url?: string };
+  readonly proxmox?: {
+    readonly host?: string;
+    readonly vmid?: number;
+    readonly url?: string;
+    /** How Ichor verifies the certificate of `url`. */
+    readonly trust?: 'fingerprint' | 'ca' | 'system';
+  };
   /** True if the config has no KubeletConfig, so that the kubelet's settings belong under `machine.kubelet` on every Talos. */
   readonly hasKubeletFields?: boolean;
   /** True if a key or value of a user patch has the word. Ichor then leaves that setting to the user. */

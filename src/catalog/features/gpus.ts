@@ -3,10 +3,10 @@ import { byRule } from '../../reference/rules/rules.ts';
 import { findHardware } from '../hardware/hardware.ts';
 import type { Probe } from '../probes/probe.ts';
 import { isAtLeastMinor } from '../version.ts';
-import type { FeatureAddon } from './addon.ts';
+import { addonInstallOptions, type FeatureAddon } from './addon.ts';
 import { nodeLabels } from './documents.ts';
-import type { FeatureDefinition, FeatureUse } from './feature.ts';
-import { featureNodeLabels, runtimeClass } from './in-cluster.ts';
+import type { FeatureDefinition, FeatureRemark, FeatureUse, RenderedSettings } from './feature.ts';
+import { CONTROL_PLANE_TAINT, featureNodeLabels, runtimeClass } from './in-cluster.ts';
 import { textOption } from './options.ts';
 
 export const GUIDES = 'https://docs.siderolabs.com/talos/latest/configure-your-talos-cluster/hardware-and-drivers';
@@ -60,6 +60,7 @@ export const NVIDIA: FeatureDefinition = {
           },
         ]
       : [],
+  lintRendered: lintPatchedTaints,
   checks: () => [
     ...checksOfHardware('nvidia-production'),
     // Node Feature Discovery labels cards of PCI class 0302 (A100, H100, L4, T4) with `pci-0302_10de`.
@@ -78,7 +79,7 @@ export const NVIDIA: FeatureDefinition = {
     hasOperator(use) ? [] : [runtimeClass({ feature: 'nvidia', name: 'nvidia', handler: 'nvidia' }, use)],
   addon: nvidiaAddon,
   inCluster:
-    'the device plugin with runtimeClassName=nvidia (Talos up to 1.12), or the GPU operator with driver.enabled=false and toolkit.enabled=false (1.13 and later); pods choose nodes by feature.node.kubernetes.io/pci-0300_10de.present',
+    'the device plugin with runtimeClassName=nvidia (Talos up to 1.12), or the GPU operator with driver.enabled=false and toolkit.enabled=false (1.13 and later); pods choose nodes by the label nvidia.com/gpu.present',
   removal: [
     'Remove the pods first, then the device plugin or the GPU operator.',
     'Then remove the feature; one boot removes the extensions and the default runtime.',
@@ -97,6 +98,23 @@ function hasOperator({ node, cluster: { oldestTalos = node.talos } }: FeatureUse
 
 /** The device plugin's chart selects on this label, or on others that node-feature-discovery would set. */
 const GPU_PRESENT = { 'nvidia.com/gpu.present': 'true' };
+
+/** The operator starts nothing on a node that its Node Feature Discovery has not labelled. `daemonsets.tolerations` does not reach that pod. */
+function repelsDiscovery({ key, effect }: RenderedSettings['taints'][number]): boolean {
+  return effect !== 'NoSchedule' || ![CONTROL_PLANE_TAINT, 'nvidia.com/gpu'].includes(key);
+}
+
+function lintPatchedTaints(use: FeatureUse, { taints }: RenderedSettings): readonly FeatureRemark[] {
+  const wants = addonInstallOptions(use.options);
+  const isHandled =
+    use.node.taints?.some(repelsDiscovery) === true || 'node-feature-discovery' in (wants?.values ?? {});
+  if (wants === undefined || wants.manifests !== undefined || !hasOperator(use) || isHandled) return [];
+  return taints.filter(repelsDiscovery).map(({ key }) => ({
+    ...byRule('feature-taint'),
+    message: `the GPU operator does not find the GPU of \`${use.node.name}\`: its discovery does not tolerate the taint ${key}, which a patch sets`,
+    hint: 'Move the taint to the node’s `taints`, or set `node-feature-discovery.worker.tolerations` in the values.',
+  }));
+}
 
 function nvidiaAddon(uses: readonly FeatureUse[]): FeatureAddon {
   const tolerations = [{ operator: 'Exists' }];
@@ -118,6 +136,10 @@ function nvidiaAddon(uses: readonly FeatureUse[]): FeatureAddon {
           toolkit: { enabled: false },
           hostPaths: { driverInstallDir: '/usr/local' },
           daemonsets: { tolerations },
+          // Only where it is needed, so that no other cluster's release changes.
+          ...(uses.some(({ node }) => node.taints?.some(repelsDiscovery)) && {
+            'node-feature-discovery': { worker: { tolerations } },
+          }),
         },
       },
       version: 'v26.3.1',

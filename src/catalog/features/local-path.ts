@@ -4,6 +4,7 @@ import { isAtLeastMinor } from '../version.ts';
 import { addonInstallOptions, PERSISTENCE_TEST, type FeatureAddon } from './addon.ts';
 import { directoryPatchText, talosDocument } from './documents.ts';
 import type { FeatureDefinition, FeatureDocument, FeatureFile, FeatureRemark, FeatureUse } from './feature.ts';
+import { isOnAllNodes } from './in-cluster.ts';
 import { textOption } from './options.ts';
 
 const REPOSITORY = 'https://github.com/rancher/local-path-provisioner';
@@ -18,6 +19,9 @@ const CONFIG_MAP = 'local-path-config';
  */
 const UPSTREAM = 'local-path-storage';
 
+/** The files that change the upstream manifest. */
+const PATCHES = ['namespace.yaml', 'config.yaml', 'class.yaml'];
+
 /** The volume that the feature uses unless `volume` names another. */
 export const LOCAL_PATH_VOLUME = 'local-path-provisioner';
 
@@ -29,6 +33,10 @@ export const LOCAL_PATH: FeatureDefinition = {
     namespace: {
       kind: 'text',
       brief: 'the namespace of a provisioner that you install yourself; local-path-storage by default',
+    },
+    default: {
+      kind: 'boolean',
+      brief: 'makes local-path the default StorageClass, and schedules pods with its claims on the feature’s nodes',
     },
   },
   config: (use) => ({
@@ -147,9 +155,7 @@ function localPathAddon(uses: readonly [FeatureUse, ...FeatureUse[]]): FeatureAd
     version: VERSION.slice(1),
     namespace,
     ...(namespace === UPSTREAM ? {} : { movedFrom: UPSTREAM }),
-    changes: files
-      .filter(({ name }) => ['namespace.yaml', 'config.yaml'].includes(name))
-      .map(({ document }) => document),
+    changes: files.filter(({ name }) => PATCHES.includes(name)).map(({ document }) => document),
     proof: {
       what: 'a volume keeps a file when its pod is replaced',
       scripts: PERSISTENCE_TEST,
@@ -163,12 +169,13 @@ function localPathFiles(uses: readonly FeatureUse[]): readonly FeatureFile[] {
   if (first === undefined) return [];
   const namespace = namespaceOf(first);
   const paths = nodePathMap(uses);
+  const isDefault = first.options['default'] === true;
   const kustomization: FeatureDocument = {
     apiVersion: 'kustomize.config.k8s.io/v1beta1',
     kind: 'Kustomization',
     ...(namespace === UPSTREAM ? {} : { namespace }),
     resources: [`${REPOSITORY}//deploy?ref=${VERSION}`],
-    patches: [{ path: 'namespace.yaml' }, { path: 'config.yaml' }],
+    patches: PATCHES.filter((path) => isDefault || path !== 'class.yaml').map((path) => ({ path })),
   };
   return [
     {
@@ -195,10 +202,35 @@ function localPathFiles(uses: readonly FeatureUse[]): readonly FeatureFile[] {
         data: { 'config.json': `${JSON.stringify({ nodePathMap: paths }, undefined, 2)}\n` },
       },
     },
+    ...(isDefault ? [defaultClassFile(uses)] : []),
     {
       name: 'values.yaml',
       use: `has the same settings for the Helm chart; the namespace ${namespace} must have the pod security level privileged`,
-      document: { nodePathMap: paths, storageClass: { provisionerName: PROVISIONER } },
+      document: {
+        nodePathMap: paths,
+        storageClass: { provisionerName: PROVISIONER, ...(isDefault && { defaultClass: true, ...topologiesOf(uses) }) },
+      },
     },
   ];
+}
+
+function defaultClassFile(uses: readonly FeatureUse[]): FeatureFile {
+  const annotations = { 'storageclass.kubernetes.io/is-default-class': 'true' };
+  return {
+    name: 'class.yaml',
+    use: 'makes local-path the default StorageClass',
+    document: {
+      apiVersion: 'storage.k8s.io/v1',
+      kind: 'StorageClass',
+      metadata: { name: 'local-path', annotations },
+      ...topologiesOf(uses),
+    },
+  };
+}
+
+/** Without these, the scheduler may choose a node that the provisioner refuses, and the claim would not bind. */
+function topologiesOf(uses: readonly FeatureUse[]): FeatureDocument {
+  if (uses.every(isOnAllNodes)) return {};
+  const values = uses.map(({ node }) => node.name);
+  return { allowedTopologies: [{ matchLabelExpressions: [{ key: 'kubernetes.io/hostname', values }] }] };
 }

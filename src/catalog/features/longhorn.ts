@@ -2,7 +2,7 @@
 import { byRule } from '../../reference/rules/rules.ts';
 import { EARLY_IMAGE_CLEARING } from '../image-space.ts';
 import { isAtLeastMinor } from '../version.ts';
-import { PERSISTENCE_TEST, type FeatureAddon } from './addon.ts';
+import { addonInstallOptions, PERSISTENCE_TEST, type FeatureAddon } from './addon.ts';
 import { directoryPatchText, hasKubeletDocument, talosDocument } from './documents.ts';
 import type { FeatureDefinition, FeatureDocument, FeatureRemark, FeatureUse } from './feature.ts';
 import { featureNodeLabels, featureNodeSelector, lintTolerations, storageNodes, tolerationsOf } from './in-cluster.ts';
@@ -104,7 +104,8 @@ function longhornAddon(uses: readonly FeatureUse[]): FeatureAddon {
       release: 'longhorn',
       values: chartValues(uses),
     },
-    version: '1.12.0',
+    // A mirror or a local copy may have only the version that Ichor used to ask for.
+    version: hasOwnSource(uses) ? '1.12.0' : '1.12.1',
     namespace: 'longhorn-system',
     isPrivileged: true,
     nodes,
@@ -118,6 +119,11 @@ function longhornAddon(uses: readonly FeatureUse[]): FeatureAddon {
       moves: [nodes],
     },
   };
+}
+
+function hasOwnSource([first]: readonly FeatureUse[]): boolean {
+  const { chart, repository, manifests } = addonInstallOptions(first?.options ?? {}) ?? {};
+  return (chart ?? repository ?? manifests) !== undefined;
 }
 
 /** Keeps Longhorn off nodes without its extensions, because its pods would fail there. */
@@ -151,14 +157,19 @@ function chartValues(uses: readonly FeatureUse[]): FeatureDocument {
 function longhornDocuments(use: FeatureUse): readonly FeatureDocument[] {
   const { options, node } = use;
   if (textOption(options, 'engine') === 'v2') return [];
-  // Longhorn always keeps its engine binaries in /var/lib/longhorn, which new 1.14 clusters mount noexec.
-  const executable = isAtLeastMinor(node.talos, '1.14')
+  // Longhorn always keeps its engine binaries in /var/lib/longhorn, which only the prereleases before 1.14.0-rc.1 mount noexec.
+  const executable = /^v?1\.14\.0-(?:alpha|beta)/.test(node.talos)
     ? [talosDocument('VolumeConfig', { name: 'EPHEMERAL', mount: { secure: false } })]
     : [];
   if (!mountsFolder(use) || hasKubeletDocument(node)) return executable;
   const path = '/var/lib/longhorn';
   const mount = { destination: path, type: 'bind', source: path, options: ['bind', 'rshared', 'rw'] };
   return [...executable, { machine: { kubelet: { extraMounts: [mount] } } }];
+}
+
+/** True if Ichor up to 0.6 gave this node `mount.secure: false` on EPHEMERAL. */
+export function hadPlainVar({ options, node }: FeatureUse): boolean {
+  return textOption(options, 'engine') !== 'v2' && isAtLeastMinor(node.talos, '1.14');
 }
 
 /** True if the replicas are in /var/lib/longhorn, and no patch mounts that folder. */

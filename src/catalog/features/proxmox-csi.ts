@@ -1,6 +1,7 @@
 /** The Proxmox CSI feature: pod volumes are Proxmox VE disks that move between VMs. Each VM's details come from the cluster file. */
+import { fieldsOf, listField } from '../../base/record.ts';
 import { byRule } from '../../reference/rules/rules.ts';
-import { PERSISTENCE_TEST } from './addon.ts';
+import { addonInstallOptions, PERSISTENCE_TEST } from './addon.ts';
 import { kubeletArguments, nodeLabels } from './documents.ts';
 import type { FeatureDefinition, FeatureDocument, FeatureRemark, FeatureUse } from './feature.ts';
 import { isOnAllNodes, lintTolerations, storageNodes, tolerationsOf } from './in-cluster.ts';
@@ -126,5 +127,43 @@ function proxmoxLint(use: FeatureUse): readonly FeatureRemark[] {
       message: 'the driver must know the address of the Proxmox API',
       hint: 'Write `url: https://HOST:8006`.',
     });
-  return remarks;
+  return [...remarks, ...trustRemarks(use)];
+}
+
+/** Where Go looks for trusted certificates in the driver's image. */
+const TRUST_FOLDERS = /^\/etc\/(?:ssl|pki)(?:\/|$)/;
+
+/** The driver knows neither `proxmox.fingerprint` nor `proxmox.ca`. It trusts its image's CAs, or nothing is verified (pkg/proxmoxpool/pool.go). */
+function trustRemarks(use: FeatureUse): readonly FeatureRemark[] {
+  const { node, options } = use;
+  const [wants, url] = [addonInstallOptions(options), urlOf(use)];
+  if (wants === undefined || url === undefined || wants.manifests !== undefined || options['insecure'] === true)
+    return [];
+  const { values = {} } = wants;
+  const mountsCa = listField(values, 'extraVolumeMounts').some((one) =>
+    TRUST_FOLDERS.test(String(fieldsOf(one)['mountPath'])),
+  );
+  if (mountsCa || 'existingConfigSecret' in values) return [];
+  const trust =
+    URL.canParse(url) && node.proxmox?.url?.startsWith(`https://${new URL(url).hostname}:`)
+      ? node.proxmox.trust
+      : undefined;
+  if (trust === 'system' || (trust === undefined && options['insecure'] === false)) return [];
+  const cures =
+    'Mount the CA at /etc/ssl/certs/ca-certificates.crt with `extraVolumes` and `extraVolumeMounts` in `install.values`, or write `insecure: true`, which sends the token to an unverified server.';
+  return [
+    trust === undefined
+      ? {
+          rule: 'proxmox-csi-trust',
+          severity: 'notice',
+          message: `the CSI driver trusts only public CAs, and a stock Proxmox such as ${url} has a private one`,
+          hint: `${cures} If the certificate is from a public CA, write \`insecure: false\`.`,
+        }
+      : {
+          rule: 'proxmox-csi-trust',
+          severity: 'warning',
+          message: `the CSI driver does not get \`proxmox.${trust}\`, so it refuses a private certificate of ${url}, and no claim gets a volume`,
+          hint: cures,
+        },
+  ];
 }

@@ -1,4 +1,5 @@
 /** Compares a node's running machine config with the rendered one. The observation contains no config text. */
+import { withKeptPlainVar } from '../machine-config/plain-var.ts';
 import { once } from '../../base/once.ts';
 import { compareVersions } from '../../catalog/version.ts';
 import type { CallOptions, ResourceCalls } from '../../talos-api/port.ts';
@@ -318,12 +319,10 @@ function nearestComparison(running: string, wanted: WantedConfig, links: readonl
 }
 
 /** Compares in the node's own config format, which is that of the Talos version it was first installed with. */
-function compareForms(
-  running: string,
-  { config, ephemeral = [], older }: WantedConfig,
-  links: readonly MachineLink[],
-): Comparison {
-  const compare = (form: string): Comparison => {
+function compareForms(running: string, wanted: WantedConfig, links: readonly MachineLink[]): Comparison {
+  const { config, ephemeral = [], older } = wanted;
+  const compare = (rendered: string): Comparison => {
+    const form = withKeptPlainVar(rendered, running, wanted);
     const configs = { running, wanted: form };
     const growing = growingDocuments(running, form);
     const all = settingDifferences(running, form, ephemeral).filter((one) => !isAddedGrow(one, growing));

@@ -26,6 +26,8 @@ export interface WantedConfig {
   readonly older?: OlderForms;
   /** Identifies the settings in a config that are Talos defaults, not set by the file. If absent, every setting counts as set by the file. */
   readonly defaults?: (config: string) => IsDefault;
+  /** A node that runs with `mount.secure: false` on EPHEMERAL keeps it, unless the file sets that value. */
+  readonly keepsPlainVar?: true;
   /** Values that change with every render. A running node may have any value in their place. */
   readonly ephemeral?: readonly string[];
   /** The config fragments that the node's image needs, in that Talos version's format. If absent, none are sent. */

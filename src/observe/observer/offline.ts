@@ -136,7 +136,8 @@ export async function redactedDifferences(
   );
 }
 
-function redactedWanted({ config, talos: version, released, older, imageNeeds, defaults }: WantedConfig): WantedConfig {
+function redactedWanted(wanted: WantedConfig): WantedConfig {
+  const { config, talos: version, released, older, imageNeeds, defaults, keepsPlainVar } = wanted;
   return {
     config: redactedConfig(config),
     ...optional('talos', version),
@@ -144,5 +145,6 @@ function redactedWanted({ config, talos: version, released, older, imageNeeds, d
     ...(older === undefined ? {} : { older: (running?: string) => older(running).map(redactedConfig) }),
     ...(imageNeeds === undefined ? {} : { imageNeeds: (talos: string) => imageNeeds(talos).map(redactedDocument) }),
     ...(defaults === undefined ? {} : { defaults }),
+    ...optional('keepsPlainVar', keepsPlainVar),
   };
 }

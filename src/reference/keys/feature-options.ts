@@ -79,6 +79,7 @@ export const FEATURE_OPTIONS: Readonly<Record<string, OptionEntry>> = {
     'varies',
   ],
   'local-path.volume': ['`local-path-provisioner`', 'data', 'addon'],
+  'local-path.default': ['`false`', 'true', 'addon'],
   'local-path.namespace': ['`local-path-storage`', 'storage', 'none'],
   'etcd-backup.namespace': ['`etcd-backup`', 'backup', 'varies'],
   'etcd-backup.schedule': ['every hour', '"0 */6 * * *"', 'addon'],

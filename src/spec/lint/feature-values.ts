@@ -20,7 +20,28 @@ const FIXED_CHART_VALUES: Readonly<Record<string, Readonly<Record<string, string
   },
 };
 
-export function featureProblems(
+export function featureProblems(feature: InstalledFeature, context: ValuesContext): readonly ValuesProblem[] {
+  return [...overriddenValueProblems(feature, context), ...secondDefaultProblems(feature, context)];
+}
+
+/** Longhorn's chart makes its class the default, which `ichor init` gives to local-path. */
+function secondDefaultProblems(
+  { name }: InstalledFeature,
+  { cluster, values }: ValuesContext,
+): readonly ValuesProblem[] {
+  const hasDefault = cluster.features.some((one) => one.name === 'local-path' && one.options['default'] === true);
+  if (name !== 'longhorn' || !hasDefault || String(valueAt(values, 'persistence', 'defaultClass')) === 'false')
+    return [];
+  return [
+    badValueProblem(
+      'persistence.defaultClass',
+      'is not false, so the cluster gets a second default StorageClass beside local-path',
+      'Remove `features.local-path.default`, or set this value to false.',
+    ),
+  ];
+}
+
+function overriddenValueProblems(
   { name, addon }: InstalledFeature,
   { values, kubernetes }: ValuesContext,
 ): readonly ValuesProblem[] {

@@ -47,7 +47,8 @@ export async function controllerImages(talos: TalosVersion, wanted: Controllers)
 /** Traefik and local-path-provisioner. Only the scenario that needs them builds and publishes them. */
 export async function gatewayAndStorageImages(): Promise<readonly Image[]> {
   const programs = {
-    'library/traefik:v3.7.1': join(installCondaPackage('traefik=3.7.1', cacheDirectory()), 'traefik'),
+    // The tag is that of examples/https. The program is an earlier patch release.
+    'library/traefik:v3.7.12': join(installCondaPackage('traefik=3.7.1', cacheDirectory()), 'traefik'),
     'rancher/local-path-provisioner:v0.0.37': await buildReal('local-path-provisioner-0.0.37'),
   };
   return Object.entries(programs).map(([name, copy]) => image(name, '/main', baseLayer(), layerOf({ main: { copy } })));

@@ -19,7 +19,7 @@ spec:
         seccompProfile: { type: RuntimeDefault }
       containers:
         - name: traefik
-          image: docker.io/library/traefik:v3.7.1
+          image: docker.io/library/traefik:v3.7.12
           args:
             - --providers.kubernetesingress=true
             - --entrypoints.http.address=:8000
