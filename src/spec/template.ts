@@ -2,7 +2,7 @@
 import { CALICO_RELEASE, CILIUM_RELEASES, newestFitting, oldestCiliumFor } from '../catalog/addon-releases.ts';
 import { KUBERNETES_RELEASES } from '../catalog/releases.ts';
 import { recommendedRelease, RELEASES, supportsKubernetes } from '../catalog/versions.ts';
-import { parseVersion, tagOf } from '../catalog/version.ts';
+import { isAtLeastMinor, minorOf, parseVersion, tagOf } from '../catalog/version.ts';
 import { IchorError } from '../base/errors.ts';
 import { IPV4_RANGES, IPV6_RANGES } from './default-ranges.ts';
 import { addressAt, overlaps, parseCidr } from './ip.ts';
@@ -49,7 +49,7 @@ const OFFSETS = { gateway: 1, vip: 10, controlplane: 11, worker: 21 };
 
 export function renderTemplate(options: TemplateOptions): string {
   const talos = fullVersion(options.talos ?? recommendedRelease());
-  const kubernetes = tagOf(options.kubernetes ?? kubernetesFor(talos));
+  const kubernetes = tagOf(options.kubernetes ?? kubernetesFor(talos, options.cni));
   const subnet = options.subnet ?? DEFAULT_SUBNET;
   const planes = machinesOf({ role: 'controlplane', prefix: 'cp', subnet, known: options.controlPlanes });
   const workers = machinesOf({ role: 'worker', prefix: 'worker', subnet, known: options.workers });
@@ -102,8 +102,13 @@ export function renderTemplate(options: TemplateOptions): string {
 const SPARE_RANGES = { pods: '172.28.0.0/16', services: '172.29.0.0/16' };
 
 /** The lines of `network` about pods: the CNI, and the ranges if Talos' IPv4 defaults do not fit the subnet. */
-export function podNetworkLines(cni: CniName, subnet: string, kubernetes: string): readonly string[] {
-  const lines = cniLines(cni, kubernetes);
+export function podNetworkLines(
+  cni: CniName,
+  subnet: string,
+  kubernetes: string,
+  otherSubnets: readonly string[] = [],
+): readonly string[] {
+  const lines = cni === 'cilium' ? ciliumLines(kubernetes, [subnet, ...otherSubnets]) : cniLines(cni, kubernetes);
   const isIpv6 = subnet.includes(':');
   const own = parseCidr(subnet);
   const defaults = [IPV4_RANGES.pods, IPV4_RANGES.services].flatMap((range) => parseCidr(range) ?? []);
@@ -112,8 +117,22 @@ export function podNetworkLines(cni: CniName, subnet: string, kubernetes: string
   return [...lines, `  pods: ${pods}`, `  services: ${services}`];
 }
 
+/** The line in a new file after which more of Cilium's values can be inserted. */
+export const CILIUM_VALUES_LINE = '      values:';
+
+/** Without these two settings, host ports would not answer at the VIP: see `cilium-host-ports.ts`. */
+function ciliumLines(kubernetes: string, subnets: readonly string[]): readonly string[] {
+  const ranges = [...new Set(subnets)].map((one) => (one.includes(':') ? `"${one}"` : one)).join(', ');
+  return [
+    '  kubeProxy: false # Cilium replaces it; with another CNI, delete this line',
+    ...cniLines('cilium', kubernetes),
+    CILIUM_VALUES_LINE,
+    `        nodePort: { addresses: [${ranges}] } # where host ports and NodePorts answer, also at a VIP`,
+  ];
+}
+
 /** A CNI that Ichor installs gets a version, since Renovate updates only what the file names. */
-export function cniLines(cni: CniName, kubernetes: string): readonly string[] {
+function cniLines(cni: CniName, kubernetes: string): readonly string[] {
   const note = '# flannel, cilium, calico or none; choose before the first `ichor apply`';
   if (cni === 'flannel' || cni === 'none') return [`  cni: ${cni} ${note}`];
   const version =
@@ -192,9 +211,12 @@ export function fullVersion(talos: string): string {
   return recommendedRelease(talos);
 }
 
-/** The newest known Kubernetes release that this Talos version supports. */
-export function kubernetesFor(talos: string): string {
-  const newest = KUBERNETES_RELEASES.findLast((version) => supportsKubernetes(talos, version));
+/** The newest known Kubernetes release that this Talos version supports, and with which the CNI is tested. */
+export function kubernetesFor(talos: string, cni?: CniName): string {
+  const supported = KUBERNETES_RELEASES.filter((version) => supportsKubernetes(talos, version));
+  const isTested = (version: string): boolean =>
+    cni !== 'cilium' || isAtLeastMinor(CILIUM_RELEASES[0].kubernetesNewest, minorOf(version));
+  const newest = supported.findLast(isTested) ?? supported[0];
   if (newest !== undefined) return newest;
   throw new IchorError('invalid-input', `no Kubernetes version is known for Talos ${talos}`, {
     hint: `Specify one with --kubernetes. Ichor knows Talos ${RELEASES.map(({ minor }) => minor).join(', ')}.`,

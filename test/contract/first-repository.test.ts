@@ -287,12 +287,14 @@ test('a person gets Cilium with an address pool, is asked again after a mistake,
   await ichor('plan');
 }, 300_000);
 
-test('a script with Cilium and without a range gets a NodePort, and keeps kube-proxy', async () => {
+test('a script with Cilium and without a range gets a NodePort, and host ports in the whole subnet', async () => {
   const { ichor, file, read } = await site(machine(51));
 
   await ichor(`${INIT} 1 --cni cilium ${PUBLIC}`);
 
-  expect(file().network).toMatchObject({ cni: { cilium: { version: expect.any(String) } } });
-  expect(file().network).not.toHaveProperty('kubeProxy');
+  expect(file().network).toMatchObject({
+    kubeProxy: false,
+    cni: { cilium: { version: expect.any(String), values: { nodePort: { addresses: ['10.0.4.0/24'] } } } },
+  });
   expect(parse(read('kubernetes/apps/hello/service.yaml')).spec.type).toBe('NodePort');
 });

@@ -190,16 +190,23 @@ test.for<[string, readonly number[], string, readonly Turn[], readonly string[]]
 
   expect(said.match(/(?<=maxSize: )\w+/g) ?? []).toEqual(limits);
   expect(said.match(/local-path-provisioner/g) ?? []).toHaveLength(limits.length);
+  expect(said.includes('local-path: { install: true, default: true }')).toBe(limits.length > 0);
+  expect(said.match(/local-path: false/g) ?? []).toHaveLength(limits.length === 0 ? 0 : sizes.length - limits.length);
 });
 
-test('local-path uses the recommended data volume, which fits the smallest disk that gets one', async () => {
-  const { ichor, edit } = await site(machine(51, { disks: [disk('sda', 100)], media: { talos: 'v1.14.7' } }));
-  await ichor(INIT, 0, person());
-  edit((file) => (file['features'] = { 'local-path': { install: true } }));
+test('the recommended data volume fits the smallest disk that gets one, and gives a default class', async () => {
+  const media = { talos: 'v1.14.7' };
+  const { ichor, file } = await site(
+    ...[100, 64].map((gib, index) => machine(51 + index, { disks: [disk('sda', gib)], media })),
+  );
+  await ichor(INIT, 0, person(['CNI', 'Cilium']));
 
   await ichor('check --live --strict');
 
   expect(await ichor('apply --yes --verbose')).toContain('u-local-path-provisioner is ready on /dev/sda');
+  expect(await ichor('status --evidence')).toMatch(/StorageClass local-path: \S+, the default/);
+  expect(file()).toMatchObject({ kubernetes: expect.stringMatching(/^v1\.36\./) });
+  await ichor('plan');
 });
 
 test('a system that stays on another disk is named', async () => {

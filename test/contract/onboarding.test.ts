@@ -233,7 +233,7 @@ test('another CNI on the next day leads to a rebuild, which installs it', async 
   await ichor(`${INIT} 1 --cni cilium`);
   await ichor('apply --yes');
 
-  edit(({ network }) => (network['cni'] = 'calico'));
+  edit(({ network }) => Object.assign(network, { cni: 'calico', kubeProxy: true }));
 
   expect(await ichor('apply --yes', 4)).toContain('`ichor rebuild`');
   expect(await ichor('rebuild --yes --confirm destroy:homelab,destroy:homelab/system-disks')).toMatch(/calico/i);

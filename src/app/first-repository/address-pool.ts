@@ -1,6 +1,6 @@
 /** The range from which Cilium gives addresses to LoadBalancer Services. Only the user knows which addresses DHCP leaves alone. */
 import { addressProblem, subnetProblem, type AddressSpace } from '../onboarding/addresses.ts';
-import { cniLines } from '../../spec/template.ts';
+import { CILIUM_VALUES_LINE } from '../../spec/template.ts';
 
 export interface AddressPool {
   readonly first: string;
@@ -35,12 +35,7 @@ function addressOf(number: number): string {
 }
 
 /** Turns on Cilium's announcements in a cluster file that `init` has just made. */
-export function withAnnouncements(text: string, kubernetes: string): string {
-  const plain = cniLines('cilium', kubernetes).join('\n');
-  const lines = [
-    '  kubeProxy: false # Cilium replaces it, which its announcements need',
-    plain,
-    '      values: { l2announcements: { enabled: true } } # answers ARP for the addresses of load balancers',
-  ];
-  return text.replace(plain, lines.join('\n'));
+export function withAnnouncements(text: string): string {
+  const line = '        l2announcements: { enabled: true } # answers ARP for the addresses of load balancers';
+  return text.replace(`\n${CILIUM_VALUES_LINE}\n`, `$&${line}\n`);
 }

@@ -16,9 +16,23 @@ export function ephemeralSize({ role, machine, disk }: NodeProposal, proposal: C
   return LAYOUTS.find(({ diskGib }) => disk.disk.sizeBytes >= diskGib * 2 ** 30)?.ephemeral;
 }
 
-/** The node's `volumes`, if the user has chosen data volumes. local-path finds the volume by its name. */
+/**
+ * The node's `volumes`, if the user has chosen data volumes. local-path finds the volume by its name. A node without one is left out of that
+ * feature, since its claims would lie on EPHEMERAL.
+ */
 export function dataVolumeFields(node: NodeProposal, proposal: ClusterProposal): Fields {
-  const maxSize = proposal.hasDataVolumes === true ? ephemeralSize(node, proposal) : undefined;
-  if (maxSize === undefined) return {};
+  if (!hasLocalPath(proposal)) return {};
+  const maxSize = ephemeralSize(node, proposal);
+  if (maxSize === undefined) return { features: { 'local-path': false } };
   return { volumes: { EPHEMERAL: { maxSize }, [LOCAL_PATH_VOLUME]: { disk: 'system', minSize: '10GiB', grow: true } } };
+}
+
+/** The feature that stores claims on the data volumes. */
+export function localPathLines(proposal: ClusterProposal): readonly string[] {
+  const line = '  local-path: { install: true, default: true } # stores claims on the data volumes';
+  return hasLocalPath(proposal) ? ['features:', line, ''] : [];
+}
+
+function hasLocalPath(proposal: ClusterProposal): boolean {
+  return proposal.hasDataVolumes === true && proposal.nodes.some((node) => ephemeralSize(node, proposal) !== undefined);
 }

@@ -6,9 +6,10 @@ import { shownArgument } from '../../observe/machine-config/redact.ts';
 import { fieldLines, nodeBlock } from '../../spec/edit-nodes.ts';
 import { isInside, parseCidr } from '../../spec/ip.ts';
 import { SCHEMA_LINE } from '../../spec/schema-url.ts';
-import { LOAD_BALANCER_LINE, podNetworkLines } from '../../spec/template.ts';
+import { tagOf } from '../../catalog/version.ts';
+import { kubernetesFor, LOAD_BALANCER_LINE, podNetworkLines } from '../../spec/template.ts';
 import { bootExtensions, bootSchematic } from './boot-image.ts';
-import { dataVolumeFields } from './data-volume.ts';
+import { dataVolumeFields, localPathLines } from './data-volume.ts';
 import { schedulesOnControlPlanes, type ClusterProposal, type NodeProposal } from './proposal.ts';
 import { versionLines } from '../../spec/renovate.ts';
 import { optionalProfiles } from './profiles.ts';
@@ -17,7 +18,9 @@ import { ownFields, sharedFields, withValues } from './shared-fields.ts';
 export const NEW_SECRETS_FILE = 'secrets.sops.yaml';
 
 export function proposalText(proposal: ClusterProposal): string {
-  const { name, talos, kubernetes, subnet, gateway, nameservers, timeservers, vip, nodes } = proposal;
+  const { name, talos, subnet, gateway, nameservers, timeservers, vip, cni, nodes } = proposal;
+  const kubernetes = proposal.kubernetes ?? tagOf(kubernetesFor(talos, cni));
+  const otherSubnets = nodes.flatMap(({ address, machine }) => (isInside(address, subnet) ? [] : machine.subnet));
   const planes = nodes.filter(({ role }) => role === 'controlplane');
   const workers = nodes.filter(({ role }) => role === 'worker');
   const endpointNote =
@@ -35,11 +38,12 @@ export function proposalText(proposal: ClusterProposal): string {
     '',
     'network:',
     ...linesOf({ subnet, gateway, nameservers, timeservers, vip }, '  '),
-    ...podNetworkLines(proposal.cni, subnet, kubernetes),
+    ...podNetworkLines(cni, subnet, kubernetes, otherSubnets),
     '',
     ...(schedulesOnControlPlanes(proposal)
       ? ['scheduling: true # control planes run workloads too', LOAD_BALANCER_LINE, '']
       : []),
+    ...localPathLines(proposal),
     ...(shared === undefined
       ? []
       : [

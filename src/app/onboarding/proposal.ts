@@ -4,7 +4,7 @@ import { hasSeriousDefect, recommendedRelease } from '../../catalog/versions.ts'
 import type { Survey } from '../../observe/discovery/survey.ts';
 import { addressAt, parseCidr } from '../../spec/ip.ts';
 import type { NodeSpec } from '../../spec/model.ts';
-import { fullVersion, kubernetesFor, type CniName } from '../../spec/template.ts';
+import { fullVersion, type CniName } from '../../spec/template.ts';
 import { proposedDisk, type DiskOption, type UsedDisks } from './install-disks.ts';
 import { harmlessProfiles } from './profiles.ts';
 import { DEFAULT_TIME_SERVER } from '../../catalog/time.ts';
@@ -23,7 +23,8 @@ export interface NodeProposal {
 export interface ClusterProposal {
   readonly name: string;
   readonly talos: string;
-  readonly kubernetes: string;
+  /** Undefined unless the user has named one. The default depends on the CNI, which a person chooses later. */
+  readonly kubernetes: string | undefined;
   readonly subnet: string;
   readonly gateway: string | undefined;
   readonly nameservers: readonly string[];
@@ -61,7 +62,7 @@ export function proposeCluster(machines: readonly Survey[], options: ProposalOpt
   return {
     name: options.name,
     talos,
-    kubernetes: tagOf(options.kubernetes ?? kubernetesFor(talos)),
+    kubernetes: options.kubernetes && tagOf(options.kubernetes),
     subnet: usual(({ subnet }) => subnet) ?? '',
     gateway: options.gateway ?? usual(({ gateway }) => gateway),
     // Skip IPv6 nameservers, since the file gives the nodes no IPv6 address.

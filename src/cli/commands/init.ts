@@ -82,7 +82,7 @@ export const initCommand = buildCommand<InitFlags, [string?], IchorContext>({
         optional: true,
       },
       talos: optionalText('Talos version (default: the newest that this Ichor knows)', 'vX.Y.Z'),
-      kubernetes: optionalText('Kubernetes version (default: the Talos version’s default)', 'vX.Y.Z'),
+      kubernetes: optionalText('Kubernetes version (default: the newest that Talos and the CNI support)', 'vX.Y.Z'),
       repo: optionalText('Also write a first repository for Flux, which you push to this URL', 'URL'),
       tokenFile: optionalText('With an HTTPS --repo: the file with a token for Flux, or - for standard input', 'FILE'),
       public: { kind: 'boolean', brief: 'With an HTTPS --repo: Flux needs no token to read it', default: false },

@@ -6,10 +6,8 @@ import { groupBy, nodeNames } from '../../base/node-names.ts';
 import { hasSeriousDefect } from '../../catalog/versions.ts';
 import { fieldLines } from '../../spec/edit-nodes.ts';
 
-const VOLUME_NOTE = 'To store claims on the data volume, add `features: { local-path: { install: true } }`.';
-
 export function fileNotes(proposal: ClusterProposal): readonly string[] {
-  return [...versionNotes(proposal), ...leftOutNotes(proposal), ...(proposal.hasDataVolumes ? [VOLUME_NOTE] : [])];
+  return [...versionNotes(proposal), ...leftOutNotes(proposal)];
 }
 
 function versionNotes({ nodes, talos }: ClusterProposal): readonly string[] {

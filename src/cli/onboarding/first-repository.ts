@@ -7,6 +7,7 @@ import { pagesOf } from '../../spec/repository-url.ts';
 import { draftRepository, refuseOccupied, type FirstRepository } from '../../app/first-repository/repository.ts';
 import { networkOwners, type IsInUse } from '../../app/onboarding/addresses.ts';
 import { loadFile, refuseErrors } from '../../app/project/cluster-file.ts';
+import { isMoreThanToken } from '../../base/credential.ts';
 import { IchorError } from '../../base/errors.ts';
 import { optional } from '../../base/record.ts';
 import { readTextFileIfThere } from '../../base/text-file.ts';
@@ -66,7 +67,7 @@ export async function prepareRepository(
       ? await choosePool(flags.loadBalancerRange, { ...space, isInUse: newCluster.isInUse }, newCluster.prompts)
       : undefined;
   const settings = { ...source, ...placeRepository(context, dirname(file), source.repository), kubernetes };
-  const text = withGitOps(pool === undefined ? plain : withAnnouncements(plain, kubernetes), file, settings);
+  const text = withGitOps(pool === undefined ? plain : withAnnouncements(plain), file, settings);
   await load(context, file, text);
   const drafted = await draftRepository(context, { ...settings, cluster, pool, recipients: flags.age });
   return { ...drafted, ...source, text, cluster, placement: settings };
@@ -131,9 +132,14 @@ export function repositoryJson(context: IchorContext, drafted: DraftedRepository
   };
 }
 
-/** Warns of what exposes the token. */
+/** Warns of what exposes the token, or is unlikely to be one. */
 export function warnOfToken(context: IchorContext, { tokenFile }: InitFlags, file: string, source: GitSource): void {
   if (source.access.kind !== 'token') return;
+  if (isMoreThanToken(source.access.token))
+    say(
+      context,
+      'warning: the token has spaces or punctuation, and Flux sends all of it. To replace it: `ichor secrets set flux.sops.yaml token`',
+    );
   if (source.repository.protocol === 'http')
     say(context, 'warning: over http://, Flux sends the token unencrypted. Prefer https:// or SSH.');
   if (tokenFile !== undefined && tokenFile !== '-' && isBeside(context, file, tokenFile))

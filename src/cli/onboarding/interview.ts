@@ -144,8 +144,8 @@ async function askDataVolumes({ prompts }: Interview, proposal: ClusterProposal)
   if (nodes.length === 0) return { hasDataVolumes: undefined };
   const sizes = [...new Set(nodes.map((node) => ephemeralSize(node, proposal)))].join(' or ');
   const options: readonly (readonly [label: string, value: boolean])[] = [
-    [`Yes (recommended): ${sizes} for images, the rest for data that survives a restore`, true],
-    ['No: data shares EPHEMERAL, which a restore erases, or gets another disk', false],
+    [`Yes (recommended): Talos keeps ${sizes}, and the rest stores your applications' data`, true],
+    ['No: data gets another disk, or shares Talos’ partition, which a restore erases', false],
   ];
   const question = `Data volume on the install disk of ${nodeNames(nodes.map(({ name }) => name))}. Adding it later takes a wipe`;
   return {
