@@ -29,6 +29,8 @@ export interface GitChart {
 export interface GitFiles extends ReadonlyMap<string, string> {
   /** The files that are there, but cannot be read as text. They are not among the entries. */
   readonly unreadable?: ReadonlyMap<string, UndecodedFile>;
+  /** The files that are read only when they are asked for by name. Until then, they are not among the entries. */
+  readonly deferred?: ReadonlySet<string>;
   /** Every file, link and empty folder, whether it was read or not. */
   readonly paths?: readonly string[];
 }

@@ -42,7 +42,7 @@ export class Kustomize {
 
   constructor(files: GitFiles) {
     this.#files = files;
-    for (const file of [...files.keys(), ...(files.unreadable?.keys() ?? [])])
+    for (const file of [...files.keys(), ...(files.unreadable?.keys() ?? []), ...(files.deferred ?? [])])
       for (let path = file; path !== ''; path = folderOf(path))
         this.#folders.set(folderOf(path), (this.#folders.get(folderOf(path)) ?? new Set<string>()).add(path));
     for (const folder of this.#folders.keys()) {
@@ -58,6 +58,13 @@ export class Kustomize {
 
   isFolder(path: string): boolean {
     return this.#folders.has(path);
+  }
+
+  /** The file's objects that concern charts, as they are written. */
+  parsed(file: string): FileObjects {
+    const parsed = this.#parsedFiles.get(file) ?? objectsOfFile(this.#files, file);
+    this.#parsedFiles.set(file, parsed);
+    return parsed;
   }
 
   /** Builds a file or a folder. A folder without a kustomization gives all that is below it, as under Flux. */
@@ -79,7 +86,7 @@ export class Kustomize {
     return settings.length === 0 ? this.build(folder) : this.#buildFolder(folder, Object.fromEntries(settings));
   }
 
-  /** Builds every kustomization and file that no kustomization includes. Each object names its outermost overlay. */
+  /** Builds every kustomization and small file that no kustomization includes. Each object names its outermost overlay. */
   outermost(): readonly GitDocument[] {
     const included = new Set<string>();
     for (const [folder, { file }] of this.#kustomizations)
@@ -87,6 +94,7 @@ export class Kustomize {
     const overlays = [...this.#kustomizations].filter(([, { file }]) => !included.has(file));
     const others = [...this.#folders.values()]
       .flatMap((entries) => [...entries])
+      .filter((path) => this.#files.deferred?.has(path) !== true)
       .filter((path) => this.#isFile(path) && !included.has(path) && !this.#isKustomization(path));
     return [
       ...overlays.flatMap(([folder, { file }]) => this.build(folder).objects.map((one) => ({ ...one, through: file }))),
@@ -116,14 +124,9 @@ export class Kustomize {
 
   #buildFile(file: string): Built {
     if (this.#isKustomization(file)) return NOTHING;
-    return { objects: this.#objectsOf(file), files: [file] };
-  }
-
-  #objectsOf(file: string): readonly GitDocument[] {
-    const parsed = this.#parsedFiles.get(file) ?? objectsOfFile(this.#files, file);
-    this.#parsedFiles.set(file, parsed);
-    for (const problem of parsed.problems) this.problems.add(problem);
-    return parsed.objects;
+    const { objects, problems } = this.parsed(file);
+    for (const problem of problems) this.problems.add(problem);
+    return { objects, files: [file] };
   }
 
   /** `base` is what a component is applied to. */

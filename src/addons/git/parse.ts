@@ -110,6 +110,14 @@ export function isUnrelated(files: GitFiles, file: string): boolean {
 export interface FileObjects {
   readonly objects: readonly GitDocument[];
   readonly problems: readonly UnreadableFile[];
+  /** The documents that parse and are not empty, whether they are objects or not. */
+  readonly documents: readonly WrittenDocument[];
+}
+
+export interface WrittenDocument {
+  readonly value: unknown;
+  /** Its first line that is no comment. */
+  readonly line: number;
 }
 
 /** The objects in a file. One that cannot be read is there as far as its kind, name and path show, and names the mistake. */
@@ -138,6 +146,7 @@ function parseDocuments(files: GitFiles, file: string, kindOf: (text: string) =>
   const undecoded = files.unreadable?.get(file)?.problem;
   const objects: GitDocument[] = [];
   const problems = undecoded === undefined ? [] : [undecoded];
+  const documents: WrittenDocument[] = [];
   let linesBefore = 0;
   for (const part of (sketchOf(files, file) ?? '').split(DOCUMENT_START)) {
     const kind = kindOf(part);
@@ -148,13 +157,19 @@ function parseDocuments(files: GitFiles, file: string, kindOf: (text: string) =>
       const isTemplate = /(?:^|\/)templates\//.test(file) && part.includes('{{');
       const mistake = undecoded ?? (isTemplate ? undefined : problem);
       if (mistake !== undefined && mistake !== undecoded) problems.push(mistake);
+      if ((undecoded ?? problem) === undefined) documents.push(...writtenIn(part, values, linesBefore));
       const found = problem !== undefined && !isTemplate ? [outlineOf(kind, part)] : values.filter(isRecord);
       for (const fields of kind === 'List' ? found.flatMap((one) => listField(one, 'items').filter(isRecord)) : found)
         objects.push({ file, fields, ...(mistake && { unreadable: [mistake] }) });
     }
     linesBefore += part.split('\n').length - 1;
   }
-  return { objects, problems };
+  return { objects, problems, documents };
+}
+
+function writtenIn(text: string, values: readonly unknown[], linesBefore: number): readonly WrittenDocument[] {
+  const line = linesBefore + text.slice(0, Math.max(text.search(/^(?!---)[ \t]*[^\s#]/m), 0)).split('\n').length;
+  return values.flatMap((value) => (value === null || value === undefined ? [] : { value, line }));
 }
 
 function outlineOf(kind: string, text: string): Fields {

@@ -12,6 +12,7 @@ import { optional } from '../../base/record.ts';
 import { timeoutSignal, wallClock } from '../../base/system.ts';
 import { decodeText, readFileBytes } from '../../base/text-file.ts';
 import { visibleText } from '../../base/visible-text.ts';
+import { readOnDemand } from './deferred-files.ts';
 import { pathIn, type GitFiles, type UndecodedFile } from './held-chart.ts';
 import { retryDownload } from '../../base/network-policy.ts';
 
@@ -33,8 +34,18 @@ export interface GitFetchOptions {
 
 const FETCH_TIMEOUT_MS = 60_000;
 
-/** Reads the work tree, including uncommitted changes. It opens no file or folder of `ignored`. */
-export async function readCheckout(folder: string, ignored: ReadonlySet<string> = new Set()): Promise<GitFiles> {
+interface CheckoutOptions {
+  /** These files and folders are not opened. */
+  readonly ignored?: ReadonlySet<string>;
+  /** The folder may be gone when a large file is needed, so all are read at once. */
+  readonly isTemporary?: boolean;
+}
+
+/** Reads the work tree, including uncommitted changes. */
+export async function readCheckout(
+  folder: string,
+  { ignored = new Set(), isTemporary = false }: CheckoutOptions = {},
+): Promise<GitFiles> {
   const paths: string[] = [];
   const list = (parent: string): void => {
     const entries = readdirSync(join(folder, parent), { withFileTypes: true });
@@ -59,11 +70,9 @@ export async function readCheckout(folder: string, ignored: ReadonlySet<string> 
       hint: 'The path is relative to the cluster file.',
     });
   }
-  const files = readGitFiles(
-    folder,
-    paths.filter((path) => /\.(?:ya?ml|json)$|(?:^|\/)(?:Chart\.lock|Kustomization)$/.test(path)),
-  );
-  return Object.assign(files, { paths });
+  const texts = paths.filter((path) => /\.(?:ya?ml|json)$|(?:^|\/)(?:Chart\.lock|Kustomization)$/.test(path));
+  const read = (some: readonly string[]): GitFiles => readGitFiles(folder, some);
+  return Object.assign(isTemporary ? read(texts) : readOnDemand(folder, texts, read), { paths });
 }
 
 /** Reads files below `folder`. One that cannot be read fails nothing yet: it is kept with its reason, for whatever turns out to need it. */
@@ -117,7 +126,7 @@ export async function fetchRepository(options: GitFetchOptions, signal: AbortSig
     await retryDownload(() => git('-C', tree, ...fetch), { clock: wallClock, signal: limit });
     await git('-C', tree, '-c', 'core.symlinks=false', 'checkout', '--quiet', '--detach', 'FETCH_HEAD');
     options.onCommit?.((await git('-C', tree, 'rev-parse', 'HEAD')).trim());
-    return await readCheckout(tree);
+    return await readCheckout(tree, { isTemporary: true });
   } catch (reason) {
     signal.throwIfAborted();
     const what = `git could not fetch ${options.repo} (${options.revision}): ${messageOf(reason)}`;

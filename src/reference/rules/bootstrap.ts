@@ -31,6 +31,18 @@ export const BOOTSTRAP_RULES = {
     'Correct the path, or add what it names.',
     'in-plan',
   ],
+  'git-object-identity': [
+    'warning or notice',
+    'Kustomize refuses a resource: it has no `kind` or no `metadata.name`, or another one has the same identity.',
+    'Correct the object, or take the file out of the resources.',
+    'in-plan',
+  ],
+  'git-host-port': [
+    'warning or notice',
+    'Cilium does not serve a host port of the repository. It is a notice if only some addresses, such as the VIP, do not answer.',
+    'Give Cilium `cni.chainingMode: portmap` beside kube-proxy, or `nodePort.addresses` without it.',
+    'in-plan',
+  ],
   'git-cycle': [
     'warning or notice',
     'Folders of the repository include each other, or Flux Kustomizations wait for each other.',

@@ -10,6 +10,8 @@ import { repositoryToRead } from '../../../spec/gitops.ts';
 import { findingAt } from '../../../spec/lint/rule.ts';
 import type { Cluster } from '../../../spec/model.ts';
 import { cycleFindings } from './cycles.ts';
+import { hostPortFindings } from './host-ports.ts';
+import { identityFindings } from './identities.ts';
 import { keyFindings } from './keys.ts';
 import { operatorFindings } from './operators.ts';
 import { pathFindings } from './paths.ts';
@@ -31,9 +33,11 @@ export async function checkRepository(
     const findings = [
       ...unreadableFindings(survey),
       ...pathFindings(survey),
+      ...identityFindings(survey),
       ...cycleFindings(survey),
       ...(await keyFindings(survey, sources, signal)),
       ...operatorFindings(survey),
+      ...hostPortFindings(survey),
     ];
     // Several builds may share a file.
     return markAccepted(cluster, [...new Map(findings.map((one) => [JSON.stringify(one), one])).values()]);

@@ -4,7 +4,7 @@ import { isFluxSync, specOf, type SyncBuild } from '../../../addons/git/deployme
 import { folderOf, nameOf, resolveInRepository } from '../../../addons/git/held-chart.ts';
 import type { GitDocument, GitFiles, UnreadableFile } from '../../../addons/git/held-chart.ts';
 import { listedPaths } from '../../../addons/git/listed-paths.ts';
-import { otherObjectsOfFile, type FileObjects } from '../../../addons/git/parse.ts';
+import { otherObjectsOfFile, type FileObjects, type WrittenDocument } from '../../../addons/git/parse.ts';
 import { kustomizeOf, readRepositoryCharts, type RepositoryCharts } from '../../../addons/git/repository-charts.ts';
 import type { SourcePosition } from '../../../base/errors.ts';
 import { fieldsOf, textField } from '../../../base/record.ts';
@@ -27,6 +27,8 @@ export interface Survey {
   /** The Kustomizations and Applications among the objects that sync this repository, and are not suspended. */
   readonly syncs: readonly GitDocument[];
   readonly unreadable: readonly UnreadableFile[];
+  /** The documents of a file in the builds, in their order. None for a file that is only data. */
+  documentsIn(file: string): readonly WrittenDocument[];
   /** The severity of a fault in a build. It is a notice if the tool may build other files than these. */
   readonly severity: 'warning' | 'notice';
   /** The source adds the folders of other repositories. */
@@ -126,7 +128,7 @@ function withoutSubfolders(build: SyncBuild, files: GitFiles): SyncBuild {
 function parseBuilds(
   builds: readonly SyncBuild[],
   files: GitFiles,
-): Pick<Survey, 'builds' | 'kustomizations' | 'unreadable'> {
+): Pick<Survey, 'builds' | 'kustomizations' | 'unreadable' | 'documentsIn'> {
   const kustomize = kustomizeOf(files);
   const used = new Set(builds.flatMap((build) => build.files));
   const kustomizations = [...kustomize.kustomizations.values()].filter(({ file }) => used.has(file));
@@ -140,6 +142,10 @@ function parseBuilds(
       objects: [...build.objects, ...build.files.flatMap((file) => parsed.get(file)?.objects ?? [])],
     })),
     kustomizations,
+    documentsIn: (file) =>
+      [...(parsed.has(file) ? kustomize.parsed(file).documents : []), ...(parsed.get(file)?.documents ?? [])].toSorted(
+        (one, other) => one.line - other.line,
+      ),
     unreadable: [...known, ...[...parsed.values()].flatMap(({ problems }) => problems)],
   };
 }
