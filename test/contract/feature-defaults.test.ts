@@ -117,6 +117,19 @@ test('a Longhorn node that runs without nosuid on /var stays so, until the file 
   expect(JSON.stringify(await planOf(secure(true)))).toContain('VolumeConfig/EPHEMERAL');
 });
 
+test('so does one that got the value with its upgrade to Talos 1.14', async () => {
+  const world = await operatorWorld(fileWith(LONGHORN, '', '', 'v1.13.9'));
+  await world.apply();
+  const options = { inside: world, confirmed: ['reboot:cp-1'] };
+  const upgrade = await (await operatorWorld(fileWith(LONGHORN, secure(false)), options)).apply();
+
+  const { plan } = await (await operatorWorld(fileWith(LONGHORN), { inside: world })).plan();
+
+  expect(upgrade.exit, upgrade.message).toBe(0);
+  expect(JSON.stringify(world.simulation.world().machines)).toMatch(/secure\W+false/);
+  expect(plan).toMatchObject({ steps: [], differences: [] });
+});
+
 test('a new Longhorn node gets nosuid on /var', async () => {
   const text = fileWith(LONGHORN);
   const world = await operatorWorld(text);

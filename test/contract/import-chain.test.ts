@@ -33,6 +33,9 @@ const partOf = (tool: string, component: string): Fields => ({
   labels: { 'app.kubernetes.io/part-of': tool, 'app.kubernetes.io/component': component },
 });
 const synced = ofFlux('kustomize', 'flux-system');
+const SYNC = object('Kustomization flux-system/flux-system', {
+  spec: { path: PATH, sourceRef: { kind: 'GitRepository', name: 'flux-system' } },
+});
 const UNDER_FLUX = [
   ...Object.entries(GIT)
     .flatMap(([file, text]) => (/helmrelease|ocirepository/.test(file) ? readManifests(text, file) : []))
@@ -51,9 +54,7 @@ const UNDER_FLUX = [
   object('GitRepository flux-system/flux-system', {
     spec: { url: REPO, ref: { name: 'refs/heads/main' }, secretRef: { name: 'git-login' } },
   }),
-  object('Kustomization flux-system/flux-system', {
-    spec: { path: PATH, sourceRef: { kind: 'GitRepository', name: 'flux-system' } },
-  }),
+  SYNC,
 ];
 
 async function importAndRebuild(file: string, objects: readonly Manifest[], clone?: Clone) {
@@ -72,7 +73,7 @@ async function importAndRebuild(file: string, objects: readonly Manifest[], clon
   expect(made.findings).toEqual([]);
   const files = { ...GIT, ...Object.fromEntries(made.files ?? []) };
   const addonSources = {
-    readRepository: async () => (objects === UNDER_FLUX ? DECRYPTED : undefined),
+    readRepository: async () => (objects.includes(SYNC) ? DECRYPTED : undefined),
     readFile: async (path: string) => DECRYPTED.get(path) ?? '',
   };
   const world = await operatorWorld(
@@ -143,4 +144,17 @@ test("Applications that a template has generated give the CRDs for Cilium's own 
       { name: 'cert-manager', repository, version: 'v1.19.0', values: { installCRDs: true } },
     ],
   });
+});
+
+test('a FluxInstance that Git has as a plain manifest is left alone, and starts the rebuilt cluster', async () => {
+  const sync = { kind: 'GitRepository', url: REPO, ref: 'refs/heads/main', path: PATH, pullSecret: 'git-login' };
+  const fields = { apiVersion: 'fluxcd.controlplane.io/v1', spec: { distribution: { version: '2.x' }, sync } };
+  const named = 'FluxInstance flux-system/flux';
+  const files = new Map(Object.entries(GIT).filter(([file]) => !file.includes('helmfile')));
+  files.set('kubernetes/apps/flux-system/flux-instance/helmrelease.yaml', stringify(object(named, fields)));
+  const objects = UNDER_FLUX.filter(({ metadata }) => metadata.name !== 'flux-instance');
+
+  const file = await importAndRebuild(WITHOUT_DNS, [...objects, object(named, fields, synced)], { files, home: '' });
+
+  expect(file.bootstrap.releases.slice(-2)).toMatchObject(['flux-operator', { values: { instance: { sync } } }]);
 });
