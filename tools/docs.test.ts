@@ -30,7 +30,7 @@ function isBroken(page: string, link: string): boolean {
 }
 
 test('every relative link leads to a file, and to a heading in it', () => {
-  const pages = ['README.md', 'CHANGELOG.md', 'CONTRIBUTING.md', 'SECURITY.md', 'test/requirements.md', ...DOCS];
+  const pages = ['README.md', 'CHANGELOG.md', 'CONTRIBUTING.md', 'SECURITY.md', ...DOCS];
   const broken = pages.flatMap((page) =>
     [...proseOf(page).matchAll(/\]\((?!https?:)([^)\s]+)\)/g)]
       .filter(([, link = '']) => isBroken(page, link))

@@ -10,7 +10,6 @@ async function valuesOf(network: string): Promise<unknown> {
   return recipe?.source.kind === 'chart' ? recipe.source.values : undefined;
 }
 
-// @proves S2-5
 test('Cilium gets the values that Talos needs, and reaches the API without a Service address if kube-proxy is off', async () => {
   const values = await valuesOf('  cni: cilium\n  kubeProxy: false');
   expect(values).toMatchObject({

@@ -16,7 +16,6 @@ async function validate(object: Manifest): Promise<void> {
   new Model(object).validate();
 }
 
-// @proves S4-46
 test("the generated Application matches Argo CD's schema", async () => {
   const argocd = 'repo: https://git.example/home/ops, path: clusters/home, revision: v1, labels: { tier: home }';
   const [recipe] = recipesOf(await loadSound(`${SOUND}gitops: { argocd: { ${argocd} } }\n`));

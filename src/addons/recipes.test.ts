@@ -81,7 +81,6 @@ test('Helm values for a manifest-based add-on are an error, and so is a missing 
   expect(await rulesOf('{ install: { manifests: [none.yaml] } }')).toEqual(['manifest-not-found']);
 });
 
-// @proves F2-12
 test('the Proxmox CSI token is not resolved until its Secret is applied', async () => {
   const options = 'url: "https://p.lan:8006", tokenId: a@pve!csi, token: { env: TOKEN }, storage: data';
   const text = spoiled([

@@ -3,7 +3,6 @@ import { bootAdvice, firmwareOrder, isHaltRemoved } from './boot.ts';
 
 const FACTS = { name: 'ryzen', talos: 'v1.13.9', secureboot: false, kernelArgs: [] };
 
-// @proves S0-44
 test.each([
   [{ primary: 'usb', backup: 'pxe' }, ['disk', 'USB', 'network']],
   [{ primary: 'pxe' }, ['disk', 'network']],
@@ -12,7 +11,6 @@ test.each([
   expect(firmwareOrder(policy)).toEqual(order);
 });
 
-// @proves S0-44
 test('the advice lists the boot media, the commands that create them, and the boot order with its reason', () => {
   const [first, order, stick, network] = bootAdvice({ primary: 'usb', backup: 'pxe' }, FACTS);
 
@@ -24,7 +22,6 @@ test('the advice lists the boot media, the commands that create them, and the bo
   expect(network).toContain('network stack on, PXE over IPv4');
 });
 
-// @proves S0-48
 test('a USB drive without the halt argument boots at every reboot if it is first in the boot order', () => {
   const kernelArgs = ['-talos.halt_if_installed'];
 
@@ -34,14 +31,12 @@ test('a USB drive without the halt argument boots at every reboot if it is first
   );
 });
 
-// @proves S0-45 S0-46
 test('the advice distinguishes the version of pinned boot media from the installed version', () => {
   expect(bootAdvice({ primary: 'usb', media: { talos: 'v1.13.4' } }, FACTS).at(-1)).toBe(
     'stick and ISO stay at Talos v1.13.4: they run in memory only and wait in maintenance mode; the installer image in the config installs v1.13.9',
   );
 });
 
-// @proves S4-59
 test('a machine that always boots from the network keeps the network first in its boot order', () => {
   const policy = { primary: 'pxe', persistent: true } as const;
 

@@ -55,7 +55,6 @@ test('the catalogue does not shrink by accident', () => {
   }).toEqual({ extensions: true, hardware: true, arguments: true, features: true });
 });
 
-// @proves S1-7
 test('every hardware profile has distinct probes that cover its extensions, and every feature has probes', () => {
   for (const profile of HARDWARE) {
     const probes = probesOfHardware(profile, NEWEST);

@@ -1,7 +1,6 @@
 import { expect, test } from 'vitest';
 import { explainForeignTerm, extensionsForPackages } from './elsewhere.ts';
 
-// @proves S1-2
 test('the explanation of a distribution package names its Talos equivalent', () => {
   expect(explainForeignTerm('open-iscsi')?.text).toMatch(/on Talos it is the extension iscsi-tools\. .*read-only/);
   expect(explainForeignTerm('wireguard-tools')?.text).toContain('built into the kernel');

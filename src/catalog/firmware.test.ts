@@ -11,7 +11,6 @@ const LOG = [
   'kern: info: amdgpu 0000:03:00.0: amdgpu: 96000M of GTT memory ready',
 ];
 
-// @proves F0-22
 test('each missing firmware file in the kernel log is reported once, with the extension that provides it', () => {
   expect(findMissingFirmware(LOG).map(({ file, device, extension }) => [file, device, extension])).toEqual([
     ['rtl_nic/rtl8125b-2.fw', 'r8169 0000:02:00.0', 'realtek-firmware'],

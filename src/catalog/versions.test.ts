@@ -68,7 +68,6 @@ test('a Kubernetes outside the range is an error, and only a warning for a Talos
   expect(lintKubernetes('v1.15.0', 'v1.39.0')).toMatchObject([{ severity: 'warning' }]);
 });
 
-// @proves F3-9
 test('1.13.2 is reported as a bad release, with the first good version, and 1.13.4 is accepted', () => {
   expect(versionAdvice('v1.13.2')).toMatchObject([
     { severity: 'error', rule: 'talos-known-bad', hint: 'Use v1.13.4 or later.' },

@@ -11,7 +11,6 @@ import { imageUrls, installerImage, isPublicFactory, parseInstallerImage } from 
 const BASE = { talos: 'v1.13.9', platform: 'metal', arch: 'amd64' } as const;
 const QEMU = 'ce4c980550dd2ab1b17bbf2b08801c7eb59418eafe8f279833297925d67c7515';
 
-// @proves S0-17 S0-18 S0-19 S0-20
 test("a schematic's URLs are built from the platform and architecture", () => {
   expect(planImage({ ...BASE, platform: 'nocloud', extensions: ['qemu-guest-agent'] }).urls).toEqual({
     installer: `factory.talos.dev/nocloud-installer/${QEMU}:v1.13.9`,
@@ -27,7 +26,6 @@ test("a schematic's URLs are built from the platform and architecture", () => {
   });
 });
 
-// @proves S0-17
 test("the installer's name depends on the platform, Secure Boot and the Talos version", () => {
   const target = { ...BASE, schematicId: QEMU, secureboot: false };
   expect(installerImage({ ...target, secureboot: true })).toBe(
@@ -37,7 +35,6 @@ test("the installer's name depends on the platform, Secure Boot and the Talos ve
   expect(imageUrls({ ...target, secureboot: true, arch: 'arm64' }).iso).toMatch(/metal-arm64-secureboot\.iso$/);
 });
 
-// @proves S0-41
 test('a self-hosted factory and a mirror change the hosts', () => {
   const urls = planImage({ ...BASE, factory: 'http://10.0.4.5:8080/', registry: 'nas.example:5000/factory' }).urls;
   expect(urls.pxe).toMatch(/^http:\/\/10\.0\.4\.5:8080\/pxe\//);
@@ -50,7 +47,6 @@ test('a self-hosted factory and a mirror change the hosts', () => {
   );
 });
 
-// @proves S1-21
 test('an installer reference parses back into its schematic, platform and version', () => {
   const target = fc.record({
     talos: fc.constantFrom('v1.10.0', 'v1.13.9'),
@@ -83,7 +79,6 @@ test('an installer reference parses back into its schematic, platform and versio
   });
 });
 
-// @proves S0-5 S0-7
 test('hardware and extensions become one schematic whose id is computed', () => {
   const plan = planImage({
     ...BASE,
@@ -129,7 +124,6 @@ test('every extension and kernel argument has an origin and a purpose', () => {
   for (const part of plan.explain) expect(part.purpose.length).toBeGreaterThan(5);
 });
 
-// @proves S1-48
 test("a user's kernel arguments replace or remove a profile's arguments on the final command line", () => {
   const plan = planImage({
     ...BASE,
@@ -141,7 +135,6 @@ test("a user's kernel arguments replace or remove a profile's arguments on the f
   expect(plan.commandLine.slice(-2)).toEqual(plan.kernelArgs);
 });
 
-// @proves S0-16
 test('different CPU vendors get different schematics', () => {
   const [intel, amd] = ['intel', 'amd'].map((name) => planImage({ ...BASE, hardware: [name] }));
   expect(intel?.extensions).toEqual(['intel-ucode']);
@@ -149,7 +142,6 @@ test('different CPU vendors get different schematics', () => {
   expect(intel?.schematicId).not.toBe(amd?.schematicId);
 });
 
-// @proves S0-11
 test('the order in which hardware is named does not change the id', () => {
   const names = ['intel', 'longhorn', 'zfs', 'realtek-nic'];
   fc.assert(
@@ -174,7 +166,6 @@ test('an unknown hardware name is an error with a suggestion, and a profile for 
   );
 });
 
-// @proves S0-3
 test('the extension linter takes the platform into account', () => {
   expect(planImage({ ...BASE, extensions: ['qemu-guest-agent'] }).findings).toMatchObject([
     { rule: 'extension-wrong-platform' },
@@ -187,7 +178,6 @@ test('an explicit schematic id is used unchanged, and an invalid id is refused',
   expect(() => planImage({ ...BASE, schematic: 'latest' })).toThrow(/is not a schematic id/);
 });
 
-// @proves F1-43
 test("a custom installer image replaces the factory's installer", () => {
   expect(planImage({ ...BASE, installer: 'reg.example/own@sha256:ab' }).urls.installer).toBe(
     'reg.example/own@sha256:ab',
@@ -201,7 +191,6 @@ test('META values sent to a public factory get a finding, and ";" in a value is 
   expect(() => planImage({ ...BASE, meta: [{ key: 10, value: 'a;b' }] })).toThrow(/holds ";"/);
 });
 
-// @proves S1-18
 test("the extension diff ignores the node's `schematic` and `modules.dep` rows", () => {
   expect(
     diffExtensions(['schematic', 'modules.dep', 'amdgpu', 'zfs'], ['siderolabs/zfs', 'siderolabs/tailscale']),
@@ -215,7 +204,6 @@ const WANTED = {
   installer: `factory.talos.dev/nocloud-installer/${QEMU}:v1.13.9`,
 };
 
-// @proves S1-6
 test('different extensions on the same Talos version count as drift', () => {
   const drift = imageDrift({ talos: 'v1.13.9', schematic: 'a'.repeat(64), extensions: ['schematic', 'zfs'] }, WANTED);
 
@@ -223,7 +211,6 @@ test('different extensions on the same Talos version count as drift', () => {
   expect(drift.text).toEqual(['schematic aaaaaaaaaaaa → ce4c980550dd', 'extensions +qemu-guest-agent −zfs']);
 });
 
-// @proves S0-64
 test('a configured installer that the node does not run is reported as drift', () => {
   const drift = imageDrift({ talos: 'v1.12.11', extensions: [], configuredInstaller: WANTED.installer }, WANTED);
 
@@ -241,7 +228,6 @@ test('a node with the wanted image has no drift, even if its factory computed th
   expect(imageDrift({ ...running, schematic: 'b' }, { ...WANTED, schematicIdOlder: 'b' }).reasons).toEqual([]);
 });
 
-// @proves S0-4
 test('a well-known schematic id is recognised and explained', () => {
   const schematic = wellKnownSchematic(QEMU);
 

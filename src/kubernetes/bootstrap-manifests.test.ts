@@ -46,7 +46,6 @@ function map(
   return { apiVersion: 'v1', kind: 'ConfigMap', metadata, data };
 }
 
-// @proves F1-39
 test('an object is updated from its manifest only if Talos still owns it', async () => {
   const { server, write, image } = memory();
   write(map('behind', { version: '1' }), 'talos');
@@ -79,7 +78,6 @@ test('an object is updated from its manifest only if Talos still owns it', async
   ]);
 });
 
-// @proves F1-39
 test('an object annotated for Helm is left alone, unless the annotation comes from its manifest', async () => {
   const { server, write } = memory();
   const mark = { 'meta.helm.sh/release-name': 'net' };

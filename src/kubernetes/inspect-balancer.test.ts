@@ -23,7 +23,6 @@ async function problemsWith(backends: readonly string[], down: readonly string[]
 
 const [ONE, TWO, THREE] = ['10.0.4.101', '10.0.4.102', '10.0.4.103'] as const;
 
-// @proves F1-4
 test.each([
   ['all control planes', [ONE, TWO, THREE], [], []],
   ['a control plane is missing', [ONE, TWO], [], ['it never reaches cp-3, which does answer']],

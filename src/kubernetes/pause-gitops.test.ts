@@ -52,7 +52,6 @@ function serverOf(all: readonly LiveObject[]): ObjectServer & { readonly present
   };
 }
 
-// @proves F1-35
 test('managers are paused from the top down and later restored, keeping any edit made in between', async () => {
   const automated = { prune: true };
   const root = object('Application', 'root', { syncPolicy: { automated, syncOptions: ['A=b'] } }, 'root');
@@ -79,7 +78,6 @@ test('managers are paused from the top down and later restored, keeping any edit
 
 const LABEL = { labels: { 'app.kubernetes.io/instance': 'app' } };
 
-// @proves F1-35
 test.each([
   ['the label of Argo CD 2', 'argocd-controller', LABEL, ['Application argocd/app']],
   ['the same label from a chart', 'helm', LABEL, []],

@@ -51,7 +51,6 @@ async function workerTarget(image: object, args?: readonly string[]): Promise<Bo
   return bootTarget(node, imageFor(node, image), args === undefined ? {} : { args });
 }
 
-// @proves S0-39 S4-21
 test("a machine's script runs imgfree, then loads the kernel with its full command line, and the initramfs", async () => {
   const files = netbootFiles(await request());
   const script = files.get('ipxe/00-23-24-00-00-11.ipxe') ?? '';
@@ -67,7 +66,6 @@ test("a machine's script runs imgfree, then loads the kernel with its full comma
   expect(script).not.toMatch(/^\s*exit\s*$/m);
 });
 
-// @proves S0-37
 test('each MAC gets a script, and a machine without a known MAC gets a script named after its UUID', async () => {
   const names = [...netbootFiles(await request()).keys()].filter((name) => name.startsWith('ipxe/'));
 
@@ -81,7 +79,6 @@ test('each MAC gets a script, and a machine without a known MAC gets a script na
 });
 
 describe('matchbox', () => {
-  // @proves S4-15 S4-17 S4-20
   test('groups select by MAC and are named after their id; profiles have a kernel, initrd and arguments', async () => {
     const files = netbootFiles(await request({ kind: 'matchbox' }));
     const group = JSON.parse(files.get('groups/w-1-2.json') ?? '');
@@ -102,7 +99,6 @@ describe('matchbox', () => {
     });
   });
 
-  // @proves S4-23
   test('machines with the same image share a profile, unless their kernel arguments differ', async () => {
     const [one, two, three] = (await request()).targets;
     if (one === undefined || two === undefined || three === undefined) throw new Error('three nodes');
@@ -126,7 +122,6 @@ test('every HTTP URL in the exported files points to the configured server', asy
   }
 });
 
-// @proves S0-40
 test('the dnsmasq proxy config gives iPXE the script and the server address, and ignores unknown machines', async () => {
   const proxy = netbootFiles(await request()).get('dhcp/dnsmasq-proxy.conf') ?? '';
 
@@ -136,7 +131,6 @@ test('the dnsmasq proxy config gives iPXE the script and the server address, and
   expect(proxy).toContain('dhcp-host=00:23:24:00:00:12,set:talos,w-1\n');
 });
 
-// @proves S4-32
 test('every DHCP server config distinguishes iPXE from firmware, and includes the reserved addresses', async () => {
   const files = netbootFiles(await request());
 
@@ -156,7 +150,6 @@ test('with Secure Boot the signed UKI is served, with its whole command line', a
   expect(script).not.toContain('initrd');
 });
 
-// @proves S4-74
 test.each([
   ['talos.config.inline=KLUv', 'carries a machine config'],
   ['siderolink.api=https://omni.example?jointoken=abc', 'carries a secret'],
@@ -178,7 +171,6 @@ test('a command line that the kernel would truncate is refused, and the error gi
   });
 });
 
-// @proves S4-22
 test("the factory's command line is used as is, except for arguments specific to iPXE or the ISO", async () => {
   const args = parseCommandLine('talos.platform=metal  initrd=x talos.halt_if_installed=1 slab_nomerge pti=on\n');
   expect(args).toEqual(['talos.platform=metal', 'slab_nomerge', 'pti=on']);
@@ -205,7 +197,6 @@ test('special characters are allowed inside a word, where iPXE ignores them', as
   expect(image.args).toEqual(expect.arrayContaining(['a=b;c', 'd=#e', 'f=g&&h']));
 });
 
-// @proves S2-24
 test.each([
   ['csv', 'cp-1,00:23:24:00:00:01,10.0.4.101'],
   ['dnsmasq', 'dhcp-host=00:23:24:00:00:01,10.0.4.101,cp-1'],

@@ -35,7 +35,6 @@ const almostFirmware = fc
 describe('DHCP', () => {
   const server = { address: '10.0.4.2', http: 'http://10.0.4.2:8080' };
 
-  // @proves S4-3
   test('a corrupt request gets a valid reply or none', () => {
     fc.assert(
       fc.property(almostFirmware, fc.constantFrom(67 as const, 4011 as const), (bytes, port) => {
@@ -52,7 +51,6 @@ describe('DHCP', () => {
     );
   });
 
-  // @proves S2-42
   test("no sequence of requests gives a machine another machine's address", () => {
     const plan = {
       from: ipv4ToNumber('10.0.4.50'),
@@ -144,7 +142,6 @@ describe('TFTP', () => {
     );
   });
 
-  // @proves S4-30
   test('a file arrives intact despite packet loss', () => {
     const run = fc.tuple(fc.nat(40_000), fc.integer({ min: 1, max: 8 }), fc.infiniteStream(fc.nat(9)));
     fc.assert(
@@ -195,7 +192,6 @@ test('a parsed range always lies inside the file', () => {
   );
 });
 
-// @proves S4-36
 test('text from a machine or a file cannot inject an iPXE command', async () => {
   const text = fc
     .array(fc.constantFrom('\n', '||', '&&', '${uuid}', ' ', 'exit', 'chain http://10.0.4.66/x', ';', '#', '\\', 'a'))
@@ -222,7 +218,6 @@ test('text from a machine or a file cannot inject an iPXE command', async () => 
   );
 });
 
-// @proves F4-8
 test('any matchbox folder can be parsed, and a match is always one of its groups', () => {
   const labels = fc.dictionary(fc.constantFrom('mac', 'uuid', 'arch'), fc.constantFrom('00:23:24:00:00:01', 'x', ''));
   const group = fc

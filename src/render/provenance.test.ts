@@ -42,7 +42,6 @@ describe('explainPath', () => {
     ]);
   });
 
-  // @proves S0-22
   test('finds the value’s line in a multi-line patch, and accepts the bracket syntax that findings print', async () => {
     const text = TEXT.replace(
       'patches:\n',

@@ -80,7 +80,6 @@ describe.each(VERSIONS)('render for Talos %s', (talos, kubernetes) => {
   });
   const isDocumented = talos >= 'v1.12';
 
-  // @proves S4-10 S4-12
   it('gives the node its hostname and its static address, in the form of that version', () => {
     const rendered = render(cluster, 'cp-1');
 
@@ -112,7 +111,6 @@ describe.each(VERSIONS)('render for Talos %s', (talos, kubernetes) => {
     }
   });
 
-  // @proves S0-22
   it('applies node patches after cluster patches, and keeps the values that they do not override', () => {
     const machine = find(render(cluster, 'cp-1'), undefined);
 
@@ -124,7 +122,6 @@ describe.each(VERSIONS)('render for Talos %s', (talos, kubernetes) => {
     });
   });
 
-  // @proves S0-21 S0-24 S4-60
   it('shares secrets, ranges and endpoint between control planes and workers', () => {
     const [plane, worker] = [render(cluster, 'cp-1').config, render(cluster, 'w-1').config];
 
@@ -155,7 +152,6 @@ describe.each(VERSIONS)('render for Talos %s', (talos, kubernetes) => {
     }
   });
 
-  // @proves S1-26 S1-27
   it('declares fixed-size user volumes on the selected disk', () => {
     expect(find(render(cluster, 'w-1'), 'UserVolumeConfig', 'scratch')).toMatchObject({
       provisioning: {

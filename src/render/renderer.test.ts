@@ -63,7 +63,6 @@ describe('one renderer for all nodes', () => {
       );
   });
 
-  // @proves F4-2
   test('names the documents that keep a JSON patch from being applied, and where they come from', async () => {
     const cluster = await loadSound(SOUND);
     const [node] = cluster.nodes;

@@ -75,7 +75,6 @@ test('a legacy patch works on Talos 1.14 if documents can express it, even on wo
   expect(await findings(patches, [], 'v1.14.1')).toEqual([]);
 });
 
-// @proves S1-13
 test('an unfilled placeholder from a feature is an error with a source position', async () => {
   const tailscale = { authKey: '${TAILSCALE_AUTHKEY}' };
   const found = await findings('features: { tailscale: { authKey: { env: KEY }, nodes: [w-1] } }\n', [

@@ -12,7 +12,6 @@ const a = parseBundle(fixture('a-contract-1.11'));
 const now = new Date('2026-03-01');
 
 describe('from a machine config', () => {
-  // @proves F1-17
   test.each([
     ['config/1.11-controlplane', 'a-contract-1.11'],
     ['config/1.14-controlplane', 'a-contract-1.11'],
@@ -37,7 +36,6 @@ describe('from a machine config', () => {
     });
   });
 
-  // @proves F1-16
   test('the resource of `get machineconfig -o yaml` is unwrapped', () => {
     const resource = stringify({
       node: '10.0.4.101',
@@ -48,7 +46,6 @@ describe('from a machine config', () => {
     expect(bundleFromMachineConfig(resource, 'f')).toEqual({ kind: 'bundle', bundle: a });
   });
 
-  // @proves F1-17
   test.each(['1.11', '1.14'])(
     'a %s worker config yields a partial bundle, with the missing fields and the reason',
     (minor) => {
@@ -134,7 +131,6 @@ describe('from a Kubernetes PKI folder', () => {
 });
 
 describe('from Terraform', () => {
-  // @proves F0-11
   test("the provider's machine_secrets give the same bundle as talosctl's file", () => {
     const pair = ({ crt, key }: { crt: string; key: string }) => ({ cert: crt, key });
     const machineSecrets = {

@@ -24,7 +24,6 @@ beforeEach(async () => {
 afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
 describe('a new bundle', () => {
-  // @proves S3-11
   test('is encrypted before it is written, has mode 0600, and decrypts to the same bundle', async () => {
     const path = join(folder, 'talsecret.sops.yaml');
 
@@ -102,7 +101,6 @@ describe('a new bundle', () => {
     expect(existsSync(join(folder, 's.yaml'))).toBe(false);
   });
 
-  // @proves S3-29
   test('is written unencrypted only on request, and never to a *.sops.yaml file', async () => {
     const clear = { kind: 'plaintext' } as const;
 
@@ -120,7 +118,6 @@ describe('a new bundle', () => {
     expect(statSync(written.path).mode & 0o777).toBe(0o600);
   });
 
-  // @proves S3-10
   test('never overwrites an existing file, whatever its content', async () => {
     const path = join(folder, 'secrets.yaml');
     writeFileSync(path, 'not a bundle');
@@ -131,7 +128,6 @@ describe('a new bundle', () => {
     expect(readFileSync(path, 'utf8')).toBe('not a bundle');
   });
 
-  // @proves S4-60
   test('is created by exactly one of several concurrent callers', async () => {
     const path = join(folder, 'secrets.yaml');
     const content = { kind: 'new', talos: 'v1.2' } as const;

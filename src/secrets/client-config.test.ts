@@ -61,7 +61,6 @@ describe('talosconfig', () => {
     expect(read && renderTalosconfig(context, read)).toBe(text);
   });
 
-  // @proves F4-12
   test('is issued from the bundle alone, with the requested roles and lifetime', async () => {
     const reader = await createTalosContext(bundle, {
       ...live,
@@ -127,7 +126,6 @@ contexts:
     });
   });
 
-  // @proves F0-10
   test('is refused, renamed or replaced according to `onConflict` if another cluster has its name', () => {
     const options = { file: 'config', name: 'work', activate: false };
 
@@ -239,7 +237,6 @@ describe('kubeconfig', () => {
     expect(config.users[0].user['client-key-data']).toBe(renewed.key);
   });
 
-  // @proves F0-10
   test('is refused, renamed or replaced according to `onConflict` if another cluster has its name', () => {
     const clash = { ...admin, clusterName: 'work' };
 

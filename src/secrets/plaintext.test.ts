@@ -16,7 +16,6 @@ const bundle = parseBundle(bundleText);
 const live = { now: new Date('2026-03-01'), random: systemRandom };
 
 describe('the pre-commit check', () => {
-  // @proves S3-9 S3-29
   test('refuses a plaintext bundle, and accepts an encrypted one', async () => {
     const { recipient } = await generateIdentity();
     const encrypted = await encryptSops(bundleText, { recipients: [recipient] }, { file: 'f', ...live });
@@ -35,14 +34,12 @@ describe('the pre-commit check', () => {
     expect(checkPlaintextSecrets([{ path: 'secrets.sops.yaml', text: encrypted }])).toEqual([]);
   });
 
-  // @proves S3-11
   test('refuses a plaintext file named *.sops.yaml', () => {
     expect(checkPlaintextSecrets([{ path: 'a/talsecret.sops.yaml', text: 'password: x\n' }])).toMatchObject([
       { rule: 'not-encrypted' },
     ]);
   });
 
-  // @proves S3-29
   test('refuses other files that contain keys', async () => {
     const { identity } = await generateIdentity();
     const kubeconfig = renderKubeconfig(

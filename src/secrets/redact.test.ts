@@ -14,7 +14,6 @@ const redactor = createRedactor(secretValuesOf(bundle));
 const key = decodePem(bundle.certs.os.key);
 
 describe('the redactor', () => {
-  // @proves S1-54
   test("removes all of a bundle's secrets, and keeps its public values", () => {
     const shown = redactor.redact(renderBundle(bundle));
 
@@ -56,7 +55,6 @@ describe('the redactor', () => {
     expect(redactor.holdsSecret(shown)).toBe(false);
   });
 
-  // @proves S1-54
   test('redacts any distinctive secret at any position, in text and in JSON', () => {
     const value = fc.string({ minLength: 5, maxLength: 60 }).map((text) => `x7${text}Z`);
 

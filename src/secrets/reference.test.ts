@@ -25,7 +25,6 @@ const resolverWith = (options: Parameters<typeof createSecretResolver>[0]) =>
   createSecretResolver(options, createRedactor());
 
 describe('references', () => {
-  // @proves S1-12
   test.each([
     [{ kind: 'env', name: 'BMC' }, 'from env'],
     [{ kind: 'file', path: 'token' }, 'from a file'],
@@ -61,7 +60,6 @@ describe('references', () => {
     expect(calls).toEqual(['op read']);
   });
 
-  // @proves F0-27
   test.each([
     [{ kind: 'env', name: 'NONE' }, 'not set'],
     [{ kind: 'env', name: 'EMPTY' }, 'is empty'],
@@ -100,7 +98,6 @@ describe('references', () => {
 });
 
 describe('placeholders', () => {
-  // @proves S1-13
   test('an unsubstituted variable is reported with its position', () => {
     const text = 'a: 1\nkey: "x ${TAILSCALE_AUTHKEY}"\nshell: $${HOME} $HOME ${}\n';
 

@@ -247,7 +247,6 @@ describe('invalid input', () => {
     expect(findings).toMatchObject([{ rule: 'yaml-syntax', message: expect.stringContaining(message) }]);
   });
 
-  // @proves S4-5
   test('an endpoint without a port is an error that shows the port', async () => {
     const { findings } = await load(spoiled(['https://10.0.4.100:6443', 'https://10.0.4.100']));
 

@@ -5,7 +5,6 @@ function found(document: unknown, literal: readonly string[] = []): readonly str
   return findUnfilledValues(document, literal).map(({ path, text, kind }) => `${kind} ${path.join('.')} ${text}`);
 }
 
-// @proves S1-13
 test('an unfilled placeholder is found in any single-line value, in each placeholder syntax', () => {
   const document = {
     machine: {
@@ -39,7 +38,6 @@ test('scripts and files may use variables that they define, and a service’s fi
   expect(found(service)).toEqual(['placeholder configFiles.0.content ${KEY}']);
 });
 
-// @proves F0-27
 test('an empty variable is reported, and `literal` suppresses findings for intended values', () => {
   const document = { environment: ['TS_AUTHKEY=', 'HTTP_PROXY=', 'A=1'] };
 

@@ -34,7 +34,6 @@ function write(name: string, text: string): void {
 }
 
 describe('ichor import talhelper', () => {
-  // @proves S3-3
   it('writes a cluster file beside the project that renders, naming its patch files and its secrets', async () => {
     cpSync(join(PROJECTS, 'patches'), folder, { recursive: true });
     write('talsecret.yaml', renderBundle(bundle));
@@ -53,7 +52,6 @@ describe('ichor import talhelper', () => {
     expect(rendered.stdout).toContain(bundle.trustdinfo.token);
   });
 
-  // @proves S3-3
   it('takes variables and secrets from the files that talhelper is called with', async () => {
     cpSync(join(PROJECTS, 'variables'), join(folder, 'talos'), { recursive: true });
     renameSync(join(folder, 'talos/talenv.yaml'), join(folder, 'shared.env.yaml'));
@@ -95,7 +93,6 @@ describe('ichor import talhelper', () => {
     );
   });
 
-  // @proves S3-3
   it('refers to the variables of an encrypted talenv file where patches use them', async () => {
     cpSync(join(PROJECTS, 'minimal'), folder, { recursive: true });
     const key = await generateIdentity();
@@ -175,7 +172,6 @@ describe('ichor import talhelper', () => {
     expect(said.stderr).toMatch(/clusterName.*talosVersion.*endpointIP/s);
   });
 
-  // @proves F3-3
   it('says that a patch pins the installer of another Talos than the project names', async () => {
     cpSync(join(PROJECTS, 'minimal'), folder, { recursive: true });
     const pin = 'patches:\n  - "machine: { install: { image: ghcr.io/siderolabs/installer:v1.11.0 } }"\n';
@@ -326,7 +322,6 @@ describe('ichor import matchbox', () => {
     write(`matchbox/profiles/${name}.json`, JSON.stringify({ id: name, boot }));
   }
 
-  // @proves S4-16 S4-20
   it('reads files with comments, makes nodes with MACs, arguments and what their configs say, and lists what changes', async () => {
     machine('cp-11', '00-23-24-00-00-11', ['console=ttyS0', 'net.ifnames=0']);
     machine('w-12', '00:23:24:00:00:12');
@@ -409,7 +404,6 @@ nodes:
 });
 
 describe.each(['v1.11.6', 'v1.13.9'] as const)('ichor import talosctl of configs of Talos %s', (talos) => {
-  // @proves F1-15
   it('keeps every document, and what differs between nodes as their patches', async () => {
     for (const ip of [11, 12, 13]) write(`configs/cp-${ip}.yaml`, nodeConfig(talos, 'controlplane', ip));
     write('configs/w-21.yaml', nodeConfig(talos, 'worker', 21));
@@ -425,7 +419,6 @@ describe.each(['v1.11.6', 'v1.13.9'] as const)('ichor import talosctl of configs
       expect(said.stdout + said.stderr).not.toContain(secret);
   });
 
-  // @proves F1-16
   it('takes what a node gives back by `talosctl get machineconfig -o yaml`', async () => {
     const config = nodeConfig(talos, 'controlplane', 11);
     const resource = (id: string): string =>
@@ -524,7 +517,6 @@ it('gives patch files beside the configs to the machines that their names mean, 
   expect(notes).toContainEqual(expect.objectContaining({ place: 'patches/odd.yaml', kind: 'lost' }));
 });
 
-// @proves S3-4
 it('ichor export writes one complete config a node, and how to go on with talosctl', async () => {
   cpSync(join(PROJECTS, 'minimal'), folder, { recursive: true });
   write('talsecret.yaml', renderBundle(bundle));

@@ -91,7 +91,6 @@ async function plannedFor(text: string): Promise<unknown> {
 
 const NOTHING = { steps: [], differences: [], errors: [] };
 
-// @proves S3-3
 it('talosctl: configs in a folder', async () => {
   expect(await plannedFor(await imported('talosctl', 'configs'))).toEqual(NOTHING);
 });
@@ -106,7 +105,6 @@ it('talosctl: the nodes get the endpoint’s port once the patch with the old UR
   ).toEqual(NOTHING);
 });
 
-// @proves S4-15
 it('matchbox: groups, profiles, and the configs that they serve', async () => {
   expect(await plannedFor(await imported('matchbox', 'data'))).toEqual(NOTHING);
 });

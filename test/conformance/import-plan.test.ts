@@ -33,7 +33,6 @@ describe('ichor import talhelper', () => {
     expect(run.exit, run.message).toBe(0);
   }, 600_000);
 
-  // @proves S3-3 S1-7
   it('keeps an installer that a patch pins, with its extensions', async () => {
     const { plan } = await (await operatorWorld(text, { inside: world })).plan();
 
@@ -42,7 +41,6 @@ describe('ichor import talhelper', () => {
     expect(text).not.toContain('/metal-installer/');
   });
 
-  // @proves S1-6
   it('goes by the installer of a patch, and warns of extensions that it takes away', async () => {
     const plain = `factory.talos.dev/metal-installer/${VANILLA_SCHEMATIC_ID}:v1.13.9`;
     const patched = `${text}patches:\n  - machine: { install: { image: "${plain}" } }\n`;

@@ -18,7 +18,6 @@ const CHANGES: Readonly<Record<string, readonly string[]>> = {
 const MANAGED = projectNames().filter((name) => name !== 'too-old');
 
 describe.each(MANAGED)('the talhelper project %s', (name) => {
-  // @proves S3-3
   it('renders to what talhelper makes of it, but for what is listed', async () => {
     const project = await importProject(name);
 
@@ -61,7 +60,6 @@ it('renders what clusters that run have: no such habit is an error', async () =>
   );
 });
 
-// @proves S3-3
 it('renders what talhelper lets pass, and says what became of it', async () => {
   const { findings, imported } = await importProject('own-words');
 

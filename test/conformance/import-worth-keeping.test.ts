@@ -4,7 +4,6 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { importProject, PROJECTS } from '../support/talhelper-import.ts';
 
-// @proves S3-3
 it('takes comments along to what they are about, and says once what machines have in common', async () => {
   const { imported } = await importProject('worth-keeping');
 

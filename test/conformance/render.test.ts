@@ -122,7 +122,6 @@ describe.each(TALOS_MINORS)('Talos %s', (minor) => {
   const oracle = openOracle(`oracle-${minor}`);
   afterAll(async () => oracle?.close());
 
-  // @proves S3-20 S4-8 S4-11 F3-11
   test(`${RUNS} random cluster files render to what Talos takes, and to the network that was foretold`, async () => {
     let [files, configs] = [0, 0];
     const refused: Record<string, number> = {};

@@ -134,7 +134,6 @@ describe('pruning', () => {
   const ours = (time: string): string => `lab-2026-03-${time}-00-00Z.tar.age`;
   const left = (folder: string) => readdirSync(world.path(folder)).toSorted();
 
-  // @proves F4-17
   test('prune keeps the newest of each period, the newest good backup, one dated ahead, and all that is not its own', async () => {
     settings({ retention: { hourly: 1, daily: 2, weekly: 2 } });
     const theirs = ['lab-2026-03-10T12:00:00Z.snap.age', 'lab-2026-03-10T13:00:00+02:00.snap.age'];
@@ -182,7 +181,6 @@ test('status warns while there is no backup or the newest is older than the file
   settings({});
 });
 
-// @proves S2-66 F4-18
 test('a rehearsal decrypts a Secret with the bundle in the backup, and says that it had no etcd to start', async () => {
   const { code, stdout } = await world.offline(`restore ${location} --rehearse`);
 
@@ -227,7 +225,6 @@ test("an earlier version's .db.age copy is restored, and without recipients the 
   });
 });
 
-// @proves F4-15 F4-16
 test('the feature installs talos-backup with the snapshot role alone, runs it once, and has a policy for Cilium', async () => {
   const { lab } = world;
   lab.edit((file) => Object.assign(file, { features: { 'etcd-backup': { install: true } } }));

@@ -37,7 +37,6 @@ test('a dry run shows the reboot, and the confirmation that it needs', async () 
   );
 });
 
-// @proves F4-25
 test.each([
   ['cp-1', true],
   ['w-1', false],

@@ -22,7 +22,6 @@ function onlyTheSpare(inside: OperatorWorld, cutOff: readonly string[] = []): Pr
 }
 
 describe('a cluster that runs on machines which the file does not name', () => {
-  // @proves S4-40
   test('gets no second etcd: a new control plane joins the one that its endpoint shows', async () => {
     const before = await running();
     const simulated = await onlyTheSpare(before);
@@ -43,7 +42,6 @@ describe('a cluster that runs on machines which the file does not name', () => {
     });
   });
 
-  // @proves S4-40
   test('nor where the endpoint shows nothing: its machines are met by a search', async () => {
     const before = await running();
     const simulated = await onlyTheSpare(before, ['10.0.4.100']);

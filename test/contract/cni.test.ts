@@ -31,7 +31,6 @@ function agent(name: string): object {
   return { metadata: { name }, spec: { selector: { matchLabels: labels }, template: { metadata: { labels }, spec } } };
 }
 
-// @proves F2-9 S2-5 F3-14
 test.each(['cilium', 'calico'])(
   '`cni: %s` ends with every node Ready, and there is nothing left to do',
   async (cni) => {
@@ -82,7 +81,6 @@ test('a CNI that somebody else has installed is taken as it is, and another one 
   });
 }, 600_000);
 
-// @proves F2-16
 test('a link that the values of the CNI name must be on every node, before anything is applied', async () => {
   const world = await withCni('{ cilium: { values: { devices: [wg7] } } }');
   const result = await world.apply();

@@ -23,7 +23,6 @@ test.each([
   expect(await activeText(run, 'cp-1')).toMatch(name);
 });
 
-// @proves S4-61
 test('nodes that are added with a newer Kubernetes join with the running one, and are upgraded with the others', async () => {
   const run = await edited(NEWER + line('cp-2', 12) + line('w-2', 22), { confirmed: ['cp-1'] });
   for (const name of ['cp-2', 'w-2']) addSpareMachine(run, name, name);
@@ -61,7 +60,6 @@ test.each([
   expect(result).toMatchObject({ exit: 2, hint: expect.stringContaining(`when this one is done on ${other}`) });
 });
 
-// @proves S4-61
 test('no upgrade of Kubernetes begins while a worker is off', async () => {
   const run = await edited(NEWER);
   run.simulation.power('w-1', 'off');

@@ -66,7 +66,6 @@ const broughtUp = once(async () => {
   return saveWorld(first);
 });
 
-// @proves S1-45 S4-28
 test('with any change, failed call or killed run, quorum and limits hold, and the next run finishes', async () => {
   await assertSchedules(
     fc.asyncProperty(

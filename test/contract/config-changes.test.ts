@@ -56,7 +56,6 @@ function doneSteps(on: OperatorWorld): readonly string[] {
 }
 
 describe.each(MINORS)('Talos %s', (talos, kubernetes) => {
-  // @proves S3-6 S3-7
   test('a changed sysctl is in effect on the running node, without a reboot, and the next plan is empty', async () => {
     const before = await world({ talos, kubernetes });
     await before.apply();
@@ -75,7 +74,6 @@ describe.each(MINORS)('Talos %s', (talos, kubernetes) => {
   });
 });
 
-// @proves S3-7
 test('a kubelet with a wrong argument ends the rollout at the first control plane', async () => {
   const wish = { planes: 3, workers: 1 };
   const before = await world(wish);
@@ -117,7 +115,6 @@ test('a change that a killed run has just sent is taken back, and the kubelet re
   expect(result.outcomes.find(({ step }) => step.kind === 'change-config')).toMatchObject({ kind: 'done' });
 });
 
-// @proves S1-45
 test('what takes a reboot waits until the node is named, is stored, and then the node reboots once', async () => {
   const before = await world({});
   await before.apply();

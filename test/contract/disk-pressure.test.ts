@@ -30,7 +30,6 @@ async function pressureOf(world: OperatorWorld): Promise<Condition | undefined> 
   return conditions.find(({ name }) => name === 'disk-pressure');
 }
 
-// @proves F0-19
 test('an image that is evicted while it is pulled is told, with what the disk has room for', async () => {
   const world = await up(file('volumes: { EPHEMERAL: { maxSize: 28GiB } }'));
   const before = await pressureOf(world);
@@ -69,7 +68,6 @@ describe('a worker with 64 GiB, a cache of images on it, and Longhorn', () => {
     world.put('/apis/apps/v1/namespaces/longhorn-system/daemonsets/longhorn-manager', { spec: { template } });
   }
 
-  // @proves F3-17
   test('the chain is shown: images, DiskPressure, and none of Longhorn’s disks is Ready, though another one is full', async () => {
     const world = await up(file(volumes));
     installLonghorn(world);
@@ -91,7 +89,6 @@ describe('a worker with 64 GiB, a cache of images on it, and Longhorn', () => {
     ]);
   });
 
-  // @proves F3-17
   test('with the feature the kubelet clears the same images in time', async () => {
     const world = await up(file(volumes, 'features: { longhorn: { nodes: [w-1] } }\n'));
     installLonghorn(world);

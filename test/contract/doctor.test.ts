@@ -34,7 +34,6 @@ async function blankLab(): Promise<{ lab: Lab; backend: Backend; read: (name: st
   return { lab, backend, read: (name) => readFileSync(join(backend.folder, name), 'utf8') };
 }
 
-// @proves F0-3
 test('the doctor follows a cluster from maintenance mode to health, and to a control plane that is off', async () => {
   const { lab, read } = await blankLab();
   expect((await lab.ichor('doctor', 3)).text).toMatch(
@@ -122,9 +121,7 @@ describe('a report', () => {
     ['an endpoint that its certificate lacks', endpointFails('name', 'api.test'), /1 problem.*certSANs/],
     ['an endpoint that only this computer may not know', endpointFails('unresolved', 'api.test'), /1 warning.*DNS/],
     ['a VIP that refuses connections', endpointFails('refused', '10.0.4.100'), /Another machine.*not that of cp-1/],
-    // @proves F0-20
     ['a pod out of memory', pod('db/postgres-1', 'OOMKilled'), /lack of memory[^]*pod db\/postgres-1/],
-    // @proves F1-3
     [
       'etcd on a lost network',
       all(
@@ -133,79 +130,64 @@ describe('a report', () => {
       ),
       /100\.64\.0\.7:2380[^]*network\.subnet/,
     ],
-    // @proves F1-8 S4-54
     [
       'a port that is closed between two nodes',
       node({ stuckConnections: [syn] }, 'cp-3'),
       /cp-3 gets no answer from cp-1 on port 2380/,
     ],
-    // @proves S4-54
     ['two bootstraps', finding('separate-etcds'), /separate etcd clusters/],
-    // @proves F1-25
     [
       'a wipe that still runs',
       log('controller-runtime', 'failed to acquire shared lock while probing blockdevice'),
       /A wipe is still writing/,
     ],
-    // @proves F1-28
     [
       'a disk of another cluster',
       unreached({ kind: 'foreign', address: '10.0.4.21', why: 'another CA' }),
       /Reset Talos installation/,
     ],
-    // @proves F1-38
     [
       "Docker's bridge",
       node({ addresses: [{ address: '172.17.0.1/16', linkName: 'docker0' }] }),
       /docker0 has 172\.17\.0\.1/,
     ],
-    // @proves F2-2
     [
       'a stopped kubelet',
       service('kubelet', 'Failed', 'cannot delete running task'),
       /still Ready[^]*ichor reboot w-1/,
     ],
-    // @proves F3-8
     [
       'a missing install disk',
       all(unreached({ kind: 'maintenance' }), finding('install-disk-missing')),
       /stays in its first stage/,
     ],
-    // @proves F3-13
     ['wrong checksums', node({ checksumErrors: 40 }), /InCsumErrors rose by 40[^]*EthernetConfig/],
-    // @proves F3-16
     [
       'sandboxes that fail on one node',
       pod('a/b', 'ContainerCreating', 'failed to setup network for sandbox "1"'),
       /w-1: The pod network does not work/,
     ],
-    // @proves F4-3 F4-4
     [
       'a silent name server',
       node({ dnsError: 'server misbehaving', resolvers: { servers: ['10.0.4.2'], layer: 'operator' } }),
       /CoreDNS forwards[^]*10\.0\.4\.2, from DHCP/,
     ],
-    // @proves F4-13
     ['a slow disk', all(slow, slow, slow), /cp-1: The disk is too slow for etcd/],
-    // @proves S3-23
     [
       'a missing GPU extension',
       inside('wanted', { extensions: ['amdgpu'] }),
       /only an upgrade installs them[^]*missing: amdgpu/,
     ],
-    // @proves S3-24
     [
       'a missing static address',
       inside('wanted', { address: '10.0.4.22' }),
       /the file says 10\.0\.4\.22; the node has 10\.0\.4\.21/,
     ],
-    // @proves S4-56
     [
       'another version of Talos',
       facts({ talos: 'v1.12.4' }),
       /it runs v1\.12\.4, but the cluster file specifies v1\.13\.9/,
     ],
-    // @proves S4-57
     [
       'a Realtek card',
       log('kernel', 'r8169: Unable to load firmware rtl_nic/rtl8125b-2.fw'),

@@ -138,7 +138,6 @@ test('a volume is not wiped while storage lacks copies', async () => {
   expect([...running.simulation.faults.calls.keys()]).not.toContain('w-1 BlockDeviceWipe');
 });
 
-// @proves F1-34
 test('a reboot is not done before storage has its copies again', async () => {
   await putLonghorn('Volume', 'data', { status: { robustness: 'healthy' } });
   let degrading: unknown;

@@ -76,7 +76,6 @@ async function cordons(): Promise<readonly (readonly [string, boolean, readonly 
 const OPEN = ['cp-1', 'w-1', 'w-2'].map((name) => [name, false, []]);
 const boots = (index: number): number => home.simulation.inspect()[index]?.boots ?? 0;
 
-// @proves S1-23
 describe('a worker that is rebooted', () => {
   test('is emptied first: a pod that needs four minutes to stop has them, and a budget is kept', async () => {
     await deploy('web', 2, 240);
@@ -128,7 +127,6 @@ describe('a worker that is rebooted', () => {
     expect(await cordons()).toEqual(OPEN);
   });
 
-  // @proves S1-24
   test('goes all the same when that budget is confirmed: it is out for that time, and then as before', async () => {
     const place = { apiVersion: 'policy/v1', plural: 'poddisruptionbudgets', namespace: 'default', name: 'db' };
     const confirmed = ['budget/default/db'];

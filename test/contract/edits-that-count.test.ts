@@ -19,7 +19,6 @@ async function checked(text: string, file = 'cluster.yaml'): Promise<readonly st
   return rules(JSON.parse(stdout).findings);
 }
 
-// @proves F4-5 S4-29
 describe('what is listed beside a pinned image', () => {
   const { id } = schematicId({ customization: { systemExtensions: { officialExtensions: ['siderolabs/amd-ucode'] } } });
   const stock = 'installer: ghcr.io/siderolabs/installer:v1.13.9';

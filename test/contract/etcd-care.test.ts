@@ -6,7 +6,6 @@ import { configMap, configMapPath, jsonOf } from '../talos/lab/facts.ts';
 
 const GIB = 2 ** 30;
 
-// @proves F4-14
 test('etcd status suggests a defragmentation, which takes the leader last, and --clear ends NOSPACE', async () => {
   const { lab, simulation } = await simulatedLab({ controlPlanes: 3 });
   const write = (): Promise<void> => lab.witness.put(configMapPath('written'), configMap('written'));
@@ -52,7 +51,6 @@ test('other etcd commands point to talosctl', async () => {
   expect(stderr).toContain('`ichor talosctl NODE -- etcd members`');
 });
 
-// @proves F4-12
 test('certificates lists the bundle, the nodes and your own configs, and says how to renew one that expires', async () => {
   const { lab } = await simulatedLab({ workers: 1 });
   await lab.ichor('talosconfig --days 1');

@@ -1,4 +1,4 @@
-/** Requirements of the Proxmox cluster with static addresses, a VIP and Headscale (S2, F2), observed on simulated machines. */
+/** Requirements of the Proxmox cluster with static addresses, a VIP and Headscale, observed on simulated machines. */
 import { beforeAll, describe, expect, test } from 'vitest';
 import { imageOf } from '../../src/images/node-image.ts';
 import { imageDifferences } from '../../src/app/views/images.ts';
@@ -29,7 +29,6 @@ describe('examples/2-proxmox', () => {
     grown = await world.apply();
   });
 
-  // @proves S2-27
   test('a machine added to the file is brought up by the next run from the addresses in it, and no other machine is touched', () => {
     expect([first.exit, grown.exit]).toEqual([0, 0]);
     expect(untouched.some((call) => call.startsWith('worker1 '))).toBe(false);
@@ -51,7 +50,6 @@ describe('examples/2-proxmox', () => {
     ]);
   });
 
-  // @proves S4-11
   test('each node has the address of the file on its link and no lease beside it; one control plane has the VIP as well', async () => {
     const wanted = ['10.2.1.1/16', '10.2.1.2/16', '10.2.1.3/16', '10.2.2.1/16', '10.2.2.2/16'];
     const found: (readonly string[])[] = [];
@@ -66,7 +64,6 @@ describe('examples/2-proxmox', () => {
     ).toEqual([]);
   });
 
-  // @proves S2-34
   test('the extension’s service config arrives as a document of the one config that is applied, and the service runs', async () => {
     const service = await activeDocument(world, 'worker1', 'ExtensionServiceConfig', 'tailscale');
     const services = await world.ask('worker1', (session) => session.serviceList());
@@ -109,7 +106,6 @@ features:
   tailscale: { authKey: { env: HEADSCALE_AUTH_KEY }, loginServer: "https://headscale.example:8080" }
 `);
 
-// @proves S2-59
 test('before anything is done, the plan has entries for each node: what is done to it, what that disturbs and what it waits for', async () => {
   const world = await operatorWorld(small());
   await world.clock.advance(60_000);
@@ -127,7 +123,6 @@ test('before anything is done, the plan has entries for each node: what is done 
   expect(world.changes()).toEqual([]);
 });
 
-// @proves F0-8 S2-28
 test('a VIP on a link with DHCP keeps the lease; the VIP alone on an interface, which ends DHCP there, is refused before anything is sent', async () => {
   const world = await operatorWorld(small());
   const result = await world.apply();
@@ -151,7 +146,6 @@ test('a VIP on a link with DHCP keeps the lease; the VIP alone on an interface, 
   await expect(operatorWorld(bad)).rejects.toThrow(/neither an address nor DHCP|DHCP/);
 });
 
-// @proves S2-10 S3-19 S3-28
 test('what runs and what is wanted are shown side by side, version and extensions; an upgrade changes what runs, and the config of a running node is left alone', async () => {
   const world = await operatorWorld(small((text) => text.replace('v1.13.9', 'v1.13.8')));
   await world.apply();
@@ -179,7 +173,6 @@ test('what runs and what is wanted are shown side by side, version and extension
   expect(await bootedSchematic(world, 'w-1')).toBe(imageOf(other.cluster, worker).schematicId);
 });
 
-// @proves F1-9
 test('a control plane counts as joined only once its etcd member is a voter, however early Kubernetes calls its Node Ready', async () => {
   const seen: (readonly [step: string, isVoter: boolean])[] = [];
   let wasReadyBefore = false;
@@ -210,7 +203,6 @@ test('a control plane counts as joined only once its etcd member is a voter, how
   expect(wasReadyBefore).toBe(true);
 });
 
-// @proves F1-20 F0-6
 test('nodes of two Talos minors run side by side, each the version of its line; the next run finds nothing to do, and no config was sent in mode REBOOT', async () => {
   const world = await operatorWorld(
     small((text) =>

@@ -1,4 +1,4 @@
-/** Requirements of the three netbooted control planes behind a VIP (S4, F4), observed on simulated machines. */
+/** Requirements of the three netbooted control planes behind a VIP, observed on simulated machines. */
 import { beforeAll, describe, expect, test } from 'vitest';
 import { imageOf } from '../../src/images/node-image.ts';
 import { load } from '../support/cluster-file.ts';
@@ -22,7 +22,6 @@ describe('examples/4-pxe-vip', () => {
     await world.apply();
   });
 
-  // @proves S4-6
   test('what the patches said reaches the node: wipe, install disk, names in the certificates, the link by MAC, time servers; kernel arguments by its image', async () => {
     const config = await activeDocument(world, 'controlplane1');
     const image = imageOf(world.cluster, world.cluster.nodes[0] ?? never());
@@ -40,7 +39,6 @@ describe('examples/4-pxe-vip', () => {
     expect(await bootedSchematic(world, 'controlplane1')).toBe(image.schematicId);
   });
 
-  // @proves S4-10
   test('each node has the name and the static address of its line, from one file', async () => {
     const found: unknown[] = [];
     for (const name of NAMES)
@@ -52,7 +50,6 @@ describe('examples/4-pxe-vip', () => {
     expect(found).toEqual(NAMES.map((name, index) => [name, [`10.0.4.${101 + index}/17`]]));
   });
 
-  // @proves S4-13
   test('etcd’s members know each other by the static addresses of the file, none by the VIP', async () => {
     const members = await world.ask('controlplane1', (session) => session.etcdMemberList());
 
@@ -61,7 +58,6 @@ describe('examples/4-pxe-vip', () => {
     );
   });
 
-  // @proves S3-13 F4-7
   test('the label that keeps load balancers away is gone from the Nodes where the file deletes it, and there where it does not', async () => {
     const LABEL = 'node.kubernetes.io/exclude-from-external-load-balancers';
     const kept = await operatorWorld(`ichor: 1
@@ -104,7 +100,6 @@ nodes:
 `;
 
 describe('environments', () => {
-  // @proves S4-65
   test('production and staging extend one base file: nodes of both have its settings, and each the patches of its own environment', async () => {
     const found: unknown[] = [];
     for (const [name, third, patch] of [
@@ -131,7 +126,6 @@ describe('environments', () => {
     ]);
   });
 
-  // @proves S4-66
   test('a config that the node’s own dry run refuses is not applied; what somebody changed by hand on a node is shown against the file', async () => {
     const world = await operatorWorld({
       text: environment('staging', 4, 'machine: { sysctls: { vm.swappiness: "60" } }'),
@@ -169,7 +163,6 @@ describe('environments', () => {
   });
 });
 
-// @proves S4-55 F1-24
 test('an install disk named by a file system label is refused with the reason; a serial that no disk has is found before the apply, with the disks that are there', async () => {
   const file = (install: string): string => `ichor: 1
 name: labelled

@@ -1,4 +1,4 @@
-/** Requirements of the Ryzen machine with its volumes and extension services (S1), observed on simulated machines. */
+/** Requirements of the Ryzen machine with its volumes and extension services, observed on simulated machines. */
 import { beforeAll, describe, expect, test } from 'vitest';
 import { imageOf } from '../../src/images/node-image.ts';
 import {
@@ -21,7 +21,6 @@ describe('examples/1-ryzen', () => {
     await world.apply();
   });
 
-  // @proves S1-26 S1-27
   test('declared volumes reach the node with selector and sizes, a fixed one with minimum = maximum, and are ready at /var/mnt/<name>', async () => {
     const fixed = await activeDocument(world, NODE, 'UserVolumeConfig', 'blockfile-scratch');
     const grown = await activeDocument(world, NODE, 'UserVolumeConfig', 'local-path-provisioner');
@@ -42,7 +41,6 @@ describe('examples/1-ryzen', () => {
     ]);
   });
 
-  // @proves S1-47 S1-5
   test('the kernel arguments of the Strix Halo are in the schematic that the node was installed from and reports, and not in its config', async () => {
     const image = imageOf(world.cluster, world.cluster.nodes[0] ?? never());
     const config = await activeDocument(world, NODE);
@@ -59,7 +57,6 @@ describe('examples/1-ryzen', () => {
     expect(await bootedSchematic(world, NODE)).toBe(image.schematicId);
   });
 
-  // @proves S1-12
   test('the auth key is filled in on the way to the node: it is there in the service’s document, and in nothing that the run gives out', async () => {
     const service = await activeDocument(world, NODE, 'ExtensionServiceConfig', 'tailscale');
     const services = await world.ask(NODE, (session) => session.serviceList());

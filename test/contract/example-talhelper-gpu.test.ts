@@ -1,4 +1,4 @@
-/** Requirements of the talhelper cluster with Longhorn and NVIDIA workers (S3), observed on simulated machines. */
+/** Requirements of the talhelper cluster with Longhorn and NVIDIA workers, observed on simulated machines. */
 import { beforeAll, describe, expect, test } from 'vitest';
 import { imageOf } from '../../src/images/node-image.ts';
 import {
@@ -26,7 +26,6 @@ describe('examples/3-talhelper-gpu', () => {
     await world.apply();
   });
 
-  // @proves S3-14
   test('a GPU worker reports the image with NVIDIA driver and toolkit of one branch, loads the four modules and runs containers with nvidia', async () => {
     const config = await activeDocument(world, GPU);
     const [node] = world.cluster.nodes.filter(({ name }) => name === GPU);
@@ -42,7 +41,6 @@ describe('examples/3-talhelper-gpu', () => {
     expect(runtimeOf(config)).toBe('nvidia');
   });
 
-  // @proves S3-17
   test('another worker has what Longhorn mounts and needs, no NVIDIA parts and the usual runtime', async () => {
     const config = await activeDocument(world, WORKER);
 
@@ -55,7 +53,6 @@ describe('examples/3-talhelper-gpu', () => {
     expect(runtimeOf(config)).toBeUndefined();
   });
 
-  // @proves S3-12
   test('control planes carry etcd and the control plane’s pods, and run containers with runc', async () => {
     const services = await world.ask(CONTROL_PLANE, (session) => session.serviceList());
     const workers = await world.ask(WORKER, (session) => session.serviceList());
@@ -70,7 +67,6 @@ describe('examples/3-talhelper-gpu', () => {
     expect(runtimeOf(await activeDocument(world, CONTROL_PLANE))).toBe('runc');
   });
 
-  // @proves S3-20
   test('every node has its static address, the name servers and the time server of the file, and no lease', async () => {
     for (const node of world.cluster.nodes) {
       const { network } = world.simulation.view(node.name);
@@ -86,13 +82,11 @@ describe('examples/3-talhelper-gpu', () => {
     }
   });
 
-  // @proves S1-26
   test('a volume on the second disk is asked for by what the disk is not', async () => {
     expect(await activeText(world, WORKER)).toContain('!system_disk');
   });
 });
 
-// @proves F3-11 S4-8
 test('a link that the file names and the machine does not have is found before anything is sent, with the links that are there; by MAC it comes up', async () => {
   const file = (link: string): string => `ichor: 1
 name: links

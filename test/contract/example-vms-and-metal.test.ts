@@ -1,4 +1,4 @@
-/** Requirements of the mixed cluster of VMs and metal (S0), observed on simulated machines. */
+/** Requirements of the mixed cluster of VMs and metal, observed on simulated machines. */
 import { beforeAll, describe, expect, test } from 'vitest';
 import { imageDifferences } from '../../src/app/views/images.ts';
 import { imageOf } from '../../src/images/node-image.ts';
@@ -24,7 +24,6 @@ describe('examples/0-bare-metal-and-vms', () => {
     await world.apply();
   });
 
-  // @proves S0-1 S0-16
   test('VMs and metal machines in one cluster: each class, and each processor, reports the schematic of its own', async () => {
     const schematics = new Map<string, string | undefined>();
     for (const { name } of world.cluster.nodes) schematics.set(name, await bootedSchematic(world, name));
@@ -44,7 +43,6 @@ describe('examples/0-bare-metal-and-vms', () => {
     ]);
   });
 
-  // @proves S0-14
   test('an argument of the cluster is in the schematic of every class beside the arguments of the class', () => {
     const args = world.cluster.nodes.map(
       (node) => imageOf(world.cluster, node).schematic?.customization?.extraKernelArgs ?? [],
@@ -54,7 +52,6 @@ describe('examples/0-bare-metal-and-vms', () => {
     expect(args.filter((list) => list.includes('vga=792'))).toHaveLength(6);
   });
 
-  // @proves S0-21 S0-24
   test('a VM and a metal worker run the same base config and secrets; installer, disk and what their class says differ', async () => {
     const [vm, metal] = [await activeText(world, 'tiles-wk-1'), await activeText(world, 'acebase')];
     const secrets = [world.bundle.cluster.secret, world.bundle.secrets.bootstraptoken, world.bundle.certs.os.crt];
@@ -84,13 +81,11 @@ describe('examples/0-bare-metal-and-vms', () => {
     }
   });
 
-  // @proves S3-25
   test('the whole bring-up speaks to the Talos API and the Kubernetes API and to no other port', () => {
     expect([...world.ports].toSorted()).toEqual([50_000, 6443]);
   });
 });
 
-// @proves S0-60
 test('one bare-metal worker is added to a running cluster: its schematic is computed, its config applied in maintenance, and its Node is Ready', async () => {
   const worker =
     '  metal-1: { role: worker, hardware: [amd-strix-halo], address: 10.0.4.121, mac: "00:23:24:00:00:21", install: { disk: { serial: S21 } } }\n';
@@ -140,7 +135,6 @@ nodes:
 `;
 
 describe('installers', () => {
-  // @proves S0-22
   test('the later patch of a class wins over the common one on the node, and the winner is named with what it overrode', async () => {
     const world = await operatorWorld(LAYERED);
     await world.apply();
@@ -172,7 +166,6 @@ describe('installers', () => {
     ]);
   });
 
-  // @proves S0-45 S0-41 S1-5
   test('a machine that booted another ISO, of another version, runs the wanted image after the install, from a custom factory; the running image is compared with the wanted one', async () => {
     const plain = LAYERED.replace(/patches:\n {2}- machine: .*\n/, '').replace(
       / {4}patches: \[.*\n/,

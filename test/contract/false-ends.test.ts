@@ -48,7 +48,6 @@ test('a canary that goes back during the next run ends the rollout, with the rea
   expect([...run.simulation.faults.calls].filter(([call]) => call.endsWith(' Upgrade'))).toEqual([['w-1 Upgrade', 1]]);
 });
 
-// @proves S0-34
 test.each([
   ['v1.12.11', 3, 'still has EPHEMERAL as before'],
   ['v1.11.6', 5, 'not known whether'],
@@ -70,7 +69,6 @@ test.each([
 const three = `${FILE}${line('cp-2', 12)}${line('cp-3', 13)}`;
 const withThree = once(() => broughtUp(three));
 
-// @proves F0-12
 test('a dead member of etcd is named although a worker of the file has its address', async () => {
   const before = await edited(three, { confirmed: ['cp-3'] }, withThree);
   await before.work({ verb: 'reset', node: 'cp-3', what: [], graceful: false, off: false });
@@ -82,7 +80,6 @@ test('a dead member of etcd is named although a worker of the file has its addre
   );
 });
 
-// @proves F0-12
 test('a dead member whose name a worker has is named, and taken off the list on request', async () => {
   const before = await edited(three, { confirmed: ['cp-3'] }, withThree);
   await before.work({ verb: 'reset', node: 'cp-3', what: [], graceful: false, off: false });
@@ -117,7 +114,6 @@ test.each([[[]], [['cp-3']]])(
   },
 );
 
-// @proves F0-12
 test('a dead member is taken off the list after the worker with its name has joined', async () => {
   const before = await edited(three, { confirmed: ['cp-3'] }, withThree);
   await before.work({ verb: 'reset', node: 'cp-3', what: [], graceful: false, off: false });
@@ -131,7 +127,6 @@ test('a dead member is taken off the list after the worker with its name has joi
   expect(result.exit, result.message).toBe(0);
 });
 
-// @proves F0-12
 describe('without a Kubernetes API, a member that runs stays one', () => {
   const spare = (name: string, role: string, last: number) =>
     three

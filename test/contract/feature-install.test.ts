@@ -30,7 +30,6 @@ const written = (world: OperatorWorld): string =>
     .flatMap(([name, object]) => (isDeleting(object) ? [] : [name]))
     .join('\n');
 
-// @proves S1-36 S1-39 F2-16
 test('features are installed once their nodes are ready, tried by use, and removed after a confirmation', async () => {
   const others = 'metrics-server: { install: true }, amd-gpu: { install: true }';
   const world = await withFeatures(`${others}, local-path: { install: true }`);
@@ -86,7 +85,6 @@ const OF_PAIR = {
     'proxmox-csi: { install: true, url: "https://10.0.4.9:8006", tokenId: a@pve!csi, token: { env: TOKEN }, storage: data }',
 };
 
-// @proves F2-12 F1-44
 test('GPUs, storage and the tailnet are tried by use on two nodes, and Longhorn clears up by its own job before it goes', async () => {
   const all = Object.values(OF_PAIR).join(', ');
   const world = await operatorWorld(PAIR.replace('FEATURES', all));
@@ -179,7 +177,6 @@ test('local-path is installed into the namespace that the file names', async () 
   expect(written(world)).not.toContain('local-path-storage');
 }, 600_000);
 
-// @proves S1-50
 test("ROCm's operator takes the place of the device plugin when the file chooses it", async () => {
   const world = await withFeatures('amd-gpu: { install: true }');
   expect(await world.apply()).toMatchObject({ exit: 0 });

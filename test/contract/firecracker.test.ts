@@ -47,7 +47,6 @@ function containerdOf(world: OperatorWorld): Promise<string> {
   );
 }
 
-// @proves S1-37 S1-38 S1-43 S1-55
 test('the snapshotter is held back until the scratch file is on its volume, then given, and is no difference', async () => {
   const world = await up(file('v1.13.9', PATCHES));
   const fresh = { condition: await featureOf(world), containerd: await containerdOf(world) };
@@ -79,7 +78,6 @@ test('the snapshotter is held back until the scratch file is on its volume, then
   expect([plan.steps, plan.differences]).toEqual([[], []]);
 });
 
-// @proves S1-38
 test('without its scratch file, or with a containerd.toml that disables it, the snapshotter is told to be of no use', async () => {
   const world = await up(file('v1.14.1', ''));
   world.simulation.fault('ryzen', { kind: 'file', path: SCRATCH });
@@ -100,7 +98,6 @@ test('without its scratch file, or with a containerd.toml that disables it, the 
   });
 });
 
-// @proves S1-44
 test.each(['v1.13.9', 'v1.14.1'])(
   'on %s one apply goes through all stages, and tries a pod only after the last',
   async (talos) => {
@@ -119,7 +116,6 @@ test.each(['v1.13.9', 'v1.14.1'])(
   },
 );
 
-// @proves S1-44
 test('without Firecracker the stages stop before containerd, and nothing is left to do', async () => {
   const text = file('v1.13.9', '')
     .replace(/ {4}image: .*\n/, '')

@@ -147,7 +147,6 @@ async function reboot(signal = new AbortController().signal): Promise<RunResult>
   return sure.using((opened) => opened.run(operationOf(work), {}, signal));
 }
 
-// @proves F1-35 S1-24
 test('GitOps is paused at every level while the budgets are out, and then all is as before', async () => {
   const before = await all();
 
@@ -157,7 +156,6 @@ test('GitOps is paused at every level while the budgets are out, and then all is
   expect(contents(await all())).toEqual(contents(before));
 });
 
-// @proves F1-35
 test('after a stopped run, and by the next run after a killed one, all is as before', async () => {
   const before = await all();
   const stop = new AbortController();

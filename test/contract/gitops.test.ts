@@ -31,7 +31,6 @@ const REPOSITORY =
 const installedIn = (world: OperatorWorld): readonly Readonly<Record<string, unknown>>[] =>
   Object.values(Object.values(world.simulation.world().clusters)[0]?.kubernetes.written ?? {});
 
-// @proves S2-60 S4-46 S4-49 F4-27
 test('Argo CD is installed after the network, and the run ends after its first sync', async () => {
   const pulls = 'pullSecrets: { ghcr: { registry: ghcr.io, username: me, password: { env: GHCR } } }';
   const world = await withTool(
@@ -66,7 +65,6 @@ test('Argo CD is installed after the network, and the run ends after its first s
   expect(plan.steps).toEqual([]);
 }, 600_000);
 
-// @proves S2-60
 test('Flux is installed with the key for what SOPS has encrypted, and a second run has nothing to do', async () => {
   const world = await withTool(`flux: { ${REPOSITORY}, ageKey: { env: AGE } }`);
   const result = await world.apply();
@@ -154,7 +152,6 @@ test('a tool that somebody else has installed is taken as it is, and another one
   });
 }, 600_000);
 
-// @proves F2-14
 test('a new cluster gets the Secrets that were saved before GitOps starts', async () => {
   const text = `${SPEC.replace('TOOL', 'flux: {}').replace('CNI', 'cilium')}keep: { secrets: [sealed-secrets/*] }\n`;
   const world = await operatorWorld({ text, files: { 'kept.sops.yaml': 'kind: List' } });
@@ -179,7 +176,6 @@ spec:
   values: { cluster: { name: home }, securityContext: { privileged: true } }
 `;
 
-// @proves F3-15
 test('the CNI is installed as Git holds it, and from then on Git changes it', async () => {
   const orders: unknown[] = [];
   const helm: AddonSources['helm'] = (command, ...rest) => {
@@ -210,7 +206,6 @@ test('the CNI is installed as Git holds it, and from then on Git changes it', as
   expect(after.plan.steps).toEqual([]);
 }, 600_000);
 
-// @proves F3-15
 test('a repository that cannot be read is told, and the CNI is installed as the file says', async () => {
   const readRepository = async (): Promise<never> => Promise.reject(new Error('git could not fetch it'));
   const world = await withTool(`flux: { ${REPOSITORY} }`, 'cilium', { addonSources: { readRepository } });

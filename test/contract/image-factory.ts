@@ -37,7 +37,6 @@ export function imageFactorySuite(suite: FactorySuite): void {
 }
 
 function describeSchematics(suite: FactorySuite, client: () => ImageFactory): void {
-  // @proves S0-7 S1-19
   test('a schematic is submitted once; the second time it is known', async () => {
     const schematic = {
       customization: {
@@ -94,7 +93,6 @@ function describeSchematics(suite: FactorySuite, client: () => ImageFactory): vo
     expect(await client().submit(schematic)).toEqual({ id: submitted.id, wasKnown: true });
   });
 
-  // @proves S0-4
   test('a known id is read back as its canonical text, an unknown one is undefined', async () => {
     const schematic = { customization: { extraKernelArgs: ['quiet'] } };
     const { id } = await client().submit(schematic);
@@ -103,7 +101,6 @@ function describeSchematics(suite: FactorySuite, client: () => ImageFactory): vo
     expect(await client().read('0'.repeat(64))).toBeUndefined();
   });
 
-  // @proves F2-4
   test('the factory refuses an unknown field as well', async () => {
     const { base, fetch } = suite.open();
     const response = await fetch(`${base}/schematics`, {
@@ -130,7 +127,6 @@ function describeSchematics(suite: FactorySuite, client: () => ImageFactory): vo
 }
 
 function describeVersions(suite: FactorySuite, client: () => ImageFactory): void {
-  // @proves S1-4
   test('the versions are those that were set up, with v', async () => {
     expect((await client().versions()).toSorted()).toEqual(suite.open().versions.toSorted());
   });

@@ -86,7 +86,6 @@ function evidenceOf(on: OperatorWorld, step: string): string | undefined {
 }
 
 describe.each(MINORS)('Talos %s', (talos, kubernetes) => {
-  // @proves S1-20
   test('tailscale is added: image and documents meet at one boot of each node, and its service runs', async () => {
     const before = await world({ talos, kubernetes });
     await before.apply();
@@ -118,7 +117,6 @@ describe.each(MINORS)('Talos %s', (talos, kubernetes) => {
   });
 });
 
-// @proves S1-20
 test('killed at each node between its documents and its image, and started again, it ends the same; a majority of etcd stays', async () => {
   const before = await world({ planes: 3, workers: 0 });
   await before.apply();

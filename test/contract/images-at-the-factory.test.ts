@@ -44,7 +44,6 @@ async function submitted(request: Partial<ImageRequest>): Promise<ImagePlan> {
   return image;
 }
 
-// @proves S0-5 S0-7 S1-19
 test('names with and without prefix make one schematic; posted, it has the computed id, and all addresses carry that id', async () => {
   const short = plan({ extensions: ['iscsi-tools', 'util-linux-tools'] });
   const { id, wasKnown } = await client.submit(short.schematic ?? '');
@@ -55,7 +54,6 @@ test('names with and without prefix make one schematic; posted, it has the compu
   expect(Object.values(long.urls).filter((url) => !url.includes(id) && !url.includes('schematics'))).toEqual([]);
 });
 
-// @proves S0-6 S1-4
 test('a name is matched whole against the factory’s list for that Talos version, and a part of one takes no other', async () => {
   const offered = (await client.extensions('v1.13.9')).map(({ name }) => name);
   const part = plan({ extensions: ['nvidia'] });
@@ -71,7 +69,6 @@ test('a name is matched whole against the factory’s list for that Talos versio
   ).toBe(true);
 });
 
-// @proves S0-17 S0-18 S0-19 S0-20
 test('installer, ISO, PXE script, kernel and initramfs of a schematic are there at the addresses that are given out', async () => {
   const { urls, schematicId } = await submitted({ hardware: ['intel'], kernelArgs: ['console=ttyS0'] });
   const [repository = '', tag = ''] = urls.installer.replace(/^[^/]+\//, '').split(':');
@@ -87,7 +84,6 @@ test('installer, ISO, PXE script, kernel and initramfs of a schematic are there 
   expect(found.map(({ kind }) => kind)).toEqual(['iso', 'kernel', 'initramfs']);
 });
 
-// @proves S0-17
 test('a nocloud node’s installer is another one than a metal node’s, and the factory has both', async () => {
   const [metal, cloud] = [await submitted({}), await submitted({ platform: 'nocloud' })];
   const status = async ({ urls }: ImagePlan): Promise<number> =>
@@ -97,7 +93,6 @@ test('a nocloud node’s installer is another one than a metal node’s, and the
   expect([await status(metal), await status(cloud)]).toEqual([200, 200]);
 });
 
-// @proves S0-16
 test('an AMD and an Intel machine get schematics of their own, and the factory gives each list back', async () => {
   const [amd, intel] = [await submitted({ hardware: ['amd'] }), await submitted({ hardware: ['intel'] })];
 
@@ -133,7 +128,6 @@ test('a static network as META is in the schematic that the factory has and on t
   expect([again.schematicId === first.schematicId, other.schematicId === first.schematicId]).toEqual([true, false]);
 });
 
-// @proves S2-14
 test('a download of nine bytes is refused for what it is, and nothing of it can be found afterwards', async () => {
   const { urls } = await submitted({ hardware: ['qemu'], platform: 'nocloud' });
   factory.faults.add({ path: '/image/', fault: { kind: 'content', content: 'not found' }, times: 99 });
@@ -144,7 +138,6 @@ test('a download of nine bytes is refused for what it is, and nothing of it can 
   expect(await cache.list()).toEqual([]);
 });
 
-// @proves S4-26 S4-28
 test('kernel and initramfs of a version are downloaded and hashed themselves, against the sums as published, for any names of the files here; a flipped byte is refused', async () => {
   const { urls } = await submitted({});
   const kernel = await cache.get({ url: urls.kernel });
@@ -164,7 +157,6 @@ test('kernel and initramfs of a version are downloaded and hashed themselves, ag
   expect(await readdir(join(folder, 'fresh', 'blobs'))).toHaveLength(1);
 });
 
-// @proves S4-69
 test('the assets of two versions have the version in their addresses, and the older ones stay beside the newer for going back', async () => {
   const [older, newer] = [await submitted({ talos: 'v1.13.8' }), await submitted({ talos: 'v1.13.9' })];
 

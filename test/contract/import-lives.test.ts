@@ -118,7 +118,6 @@ it(
   LIFE_MS,
 );
 
-// @proves S4-15 S4-50
 it(
   'matchbox: three control planes on any physical link, and no worker yet',
   async () => {

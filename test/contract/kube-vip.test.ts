@@ -20,7 +20,6 @@ const WITH_KUBE_VIP = `${SPEC}features: { kube-vip: { install: true } }\n`;
 const holdersIn = ({ simulation }: Pick<OperatorWorld, 'simulation'>): readonly string[] =>
   simulation.inspect().flatMap(({ name, addresses }) => (addresses.includes(VIP) ? [name] : []));
 
-// @proves S2-39
 test('the VIP comes with kube-vip, which no node waits for, and moves to another control plane', async () => {
   const cluster = await operatorWorld(WITH_KUBE_VIP);
   const result = await cluster.apply();
@@ -66,7 +65,6 @@ test('without the feature Talos takes the address of a kube-vip that somebody el
   expect(node?.addresses[0]).toBe(VIP);
 }, 900_000);
 
-// @proves S2-58
 test('a running cluster changes from the VIP of Talos to kube-vip and back, and never has both', async () => {
   const first = await operatorWorld(SPEC);
   expect((await first.apply()).exit).toBe(0);

@@ -110,7 +110,6 @@ export function describeOwnership(name: string, cluster: (() => ClusterUnderTest
       expect((await get(place('fields')))?.['data']).toEqual({ a: '1', c: '3', d: '4' });
     });
 
-    // @proves S4-62
     test('what a manifest of Talos drops goes, also from objects that were not applied, and a Secret follows it', async () => {
       const web = (env: readonly unknown[]) => deployment('made', [{ name: 'web', image: 'web:1', env }], 0);
       const secret = (data: Readonly<Record<string, string>>): Manifest => ({
@@ -333,7 +332,6 @@ export function describeOwnership(name: string, cluster: (() => ClusterUnderTest
       }
     });
 
-    // @proves F2-14
     test('Secrets are kept without what only their cluster means, and are given back where they are missing', async () => {
       const secret = (name: string, value: string): Manifest => {
         const metadata = {

@@ -41,7 +41,6 @@ const broughtUp = once(async () => {
   return saveWorld(first);
 });
 
-// @proves S4-28 S4-61
 test('with any failed call, killed run or closed window, no part of Kubernetes skips a minor, and the next run finishes', async () => {
   const attempt = fc.record({
     isClosed: fc.boolean(),

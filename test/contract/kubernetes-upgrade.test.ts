@@ -39,7 +39,6 @@ ${nodes.join('\n')}
   return operatorWorld({ text, path: 'cluster.yaml' }, options);
 }
 
-// @proves S4-61 S4-62
 test('the parts go in order, each on one node after another, and nothing reboots', async () => {
   const before = await world({ kubernetes: 'v1.35.4', planes: 3, workers: 1 });
   expect(await before.apply()).toMatchObject({ exit: 0 });
@@ -101,7 +100,6 @@ function stepsOf(on: OperatorWorld, kind = 'step-done'): readonly string[] {
   return on.events.flatMap((event) => (event.kind === kind ? [event.step ?? ''] : []));
 }
 
-// @proves S4-61
 test('several minors go one by one, and a run that was stopped is continued by the next', async () => {
   const before = await world({ talos: 'v1.12.11', kubernetes: 'v1.33.6' });
   await before.apply();
@@ -134,7 +132,6 @@ test('several minors go one by one, and a run that was stopped is continued by t
   expect(await after.kubernetesNodes()).toMatchObject([{ kubeletVersion: 'v1.35.4' }]);
 });
 
-// @proves S4-61
 test('the next minor waits for a kubelet whose window is closed, and begins when that has followed', async () => {
   const before = await world({ kubernetes: 'v1.34.1', workers: 1 });
   await before.apply();
@@ -267,7 +264,6 @@ async function addAlphaObject(home: OperatorWorld, group: string, kind: string, 
   await write(`${group}/v1alpha1`, [kind, plural], 'mine', {});
 }
 
-// @proves F1-39
 test('an object that GitOps owns, or whose field somebody has changed, stays as it is and is named', async () => {
   const before = await world({ kubernetes: 'v1.35.4' });
   await before.apply();
@@ -355,7 +351,6 @@ test('a way over several minors warns of etcd at once, shows each later stage, a
   expect(saved).toBe(2);
 });
 
-// @proves F1-39
 test('a kube-proxy that is left to its owner stops the way before it is too old', async () => {
   const before = await world({ kubernetes: 'v1.32.3' });
   await before.apply();

@@ -118,7 +118,6 @@ test.each([
   },
 );
 
-// @proves F2-14
 test('a dry run lists the precautions that fit the wipe', async () => {
   const world = await three.open({}, `${KEEP}gates: { smoke: { command: [./smoke] } }\n`);
   const before = async (operation: Operation) =>
@@ -130,7 +129,6 @@ test('a dry run lists the precautions that fit the wipe', async () => {
   expect(await before(forcedReset('w-1'))).toEqual([]);
 });
 
-// @proves F2-14
 test('kept Secrets that cannot be saved hold only the wipe of their last copy, and only without the consent', async () => {
   const writeKept = FULL_DISK.save;
   const reset = async ({ open }: typeof single, confirmed: string[] = []) =>

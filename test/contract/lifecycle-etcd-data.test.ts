@@ -4,7 +4,6 @@ import { operatorWorld, type OperatorWorld } from '../support/example-world.ts';
 import { valueOf } from '../../src/observe/facts/observation.ts';
 import { admitBootstrap, bootstrapEtcd } from '../../src/lifecycle/bring-up/steps/bootstrap-etcd.ts';
 
-// @proves F0-9
 test('control planes that all reboot at once show their data before their etcd answers: no bootstrap is planned on it, and at no moment would one be let through', async () => {
   const simulated = await operatorWorld({ controlPlanes: 3 });
   await simulated.apply();

@@ -6,7 +6,6 @@ import { createMemoryDatabaseFile } from '../support/memory-store.ts';
 import { operations } from '../../src/lifecycle/subjects.ts';
 import { withoutPrecautions } from '../../src/lifecycle/core/plan/plan.ts';
 
-// @proves F1-8
 test('an image of etcd that takes minutes to come is waited for: one Bootstrap, and never a second that would cancel the pull', async () => {
   const simulated = await operatorWorld({ controlPlanes: 1 }, { latencies: { etcdPull: 200_000 } });
 

@@ -32,7 +32,6 @@ interface Attempt {
   }[];
 }
 
-// @proves S2-37 S2-38
 test('with any faults of calls, machines and the run itself: one etcd, created on the first control plane, the same end, and then nothing left to do', async () => {
   await assertSchedules(
     fc.asyncProperty(scripts(), async (script) => {
@@ -57,7 +56,6 @@ test('with any faults of calls, machines and the run itself: one etcd, created o
   );
 });
 
-// @proves F0-4 F0-5
 test('with any faults during a rebuild around workers that were kept: one new etcd, no reboot before it, every worker in it, and then nothing left to do', async () => {
   await assertSchedules(
     fc.asyncProperty(scripts(), async (script) => {

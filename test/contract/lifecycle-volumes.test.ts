@@ -73,7 +73,6 @@ function evidence(world: OperatorWorld, step: string): readonly string[] {
 }
 
 describe('volumes at bring-up', () => {
-  // @proves S1-26 S1-27
   test.each(['v1.11.6', 'v1.12.11', 'v1.13.9', 'v1.14.1'])(
     'Talos %s: a declared volume is waited for until it is ready and mounted, with its size',
     async (talos) => {
@@ -91,7 +90,6 @@ describe('volumes at bring-up', () => {
     },
   );
 
-  // @proves F3-18 F1-24
   test("a volume whose selector takes no disk fails its step in Talos' words, not the node's", async () => {
     // The plan refuses a volume without a disk, so the disk is lost during the install.
     const world = await simulated(volume('data', size(10)));
@@ -112,7 +110,6 @@ describe('volumes at bring-up', () => {
     expect(result.outcomes.find(({ step }) => step.id === 'node-ready/cp-1')?.kind).toBe('done');
   });
 
-  // @proves F1-29
   test('a disk that another system uses is not touched, and the plan says what it holds', async () => {
     const disks = DISKS.map((disk) => (disk.name === 'nvme0n1' ? { ...disk, holds: { kind: 'ceph' as const } } : disk));
     const world = await simulated(volume('data', size(10)), { machine: (made) => ({ ...made, disks }) });
@@ -125,7 +122,6 @@ describe('volumes at bring-up', () => {
 });
 
 describe('volumes of a running node', () => {
-  // @proves S1-31
   test('a volume that is added is made live, without a reboot and without touching anything else', async () => {
     const before = await simulated('');
     await before.apply();
@@ -146,7 +142,6 @@ describe('volumes of a running node', () => {
     expect((await world.apply()).outcomes).toEqual([]);
   });
 
-  // @proves S1-31
   test('other differences in the config are not applied, but shown', async () => {
     const before = await simulated('');
     await before.apply();
@@ -165,7 +160,6 @@ describe('volumes of a running node', () => {
     expect(world.simulation.view('cp-1').run?.config?.facts.dnsDomain).toBe('cluster.local');
   });
 
-  // @proves S1-32
   test('a smaller volume is refused with what would be lost, until its very name is confirmed', async () => {
     const before = await simulated(volume('data', size(40)) + volume('other', size(5)));
     await before.apply();
@@ -242,7 +236,6 @@ describe('volumes of a running node', () => {
 });
 
 describe('EPHEMERAL made again', () => {
-  // @proves F1-22
   test(
     'one control plane after another leaves etcd, is reset and comes back as a voter; a majority stays',
     { timeout: 600_000 },
@@ -272,7 +265,6 @@ describe('EPHEMERAL made again', () => {
     },
   );
 
-  // @proves F1-22
   test('Talos 1.11 keeps the size of what it resets: the way is shown with its commands, and refused in words', async () => {
     const before = await simulated('', { controlPlanes: 3, talos: 'v1.11.6' });
     await before.apply();
@@ -314,7 +306,6 @@ describe('a volume that is wiped', () => {
     return world.using((opened) => opened.run(operations.wipe(request), {}, new AbortController().signal));
   }
 
-  // @proves S1-33
   test.each(['v1.11.6', 'v1.12.11', 'v1.13.9', 'v1.14.1'])(
     'Talos %s: it is new and empty without a reboot, and no other document of the file comes along',
     async (talos) => {
@@ -337,7 +328,6 @@ describe('a volume that is wiped', () => {
     },
   );
 
-  // @proves S1-33
   test('EPHEMERAL of a control plane is wiped by a graceful reset: it leaves etcd and is a voter again', async () => {
     const before = await simulated('', { controlPlanes: 3, confirmed: ['cp-2/EPHEMERAL'] });
     await before.apply();
@@ -395,7 +385,6 @@ describe('disks that were used before', () => {
     return DISKS.map((disk) => (disk.name === name ? { ...disk, holds: { kind } } : disk));
   }
 
-  // @proves F1-29
   test.each([
     ['ceph', 'Ceph OSD on /dev/sda'],
     ['zfs', 'ZFS pool on /dev/sda1'],

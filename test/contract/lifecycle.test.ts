@@ -8,7 +8,6 @@ import { operatorWorld, type OperatorWorld } from '../support/example-world.ts';
 import { useRealPacing } from '../support/pacing.ts';
 
 describe('bring-up of simulated machines', () => {
-  // @proves S2-53 F1-14
   test.each(['v1.11.6', 'v1.12.11', 'v1.13.9', 'v1.14.1'])(
     'Talos %s: three control planes and a worker, whose addresses change with their config, come up healthy; a second run does nothing',
     async (talos) => {
@@ -26,7 +25,6 @@ describe('bring-up of simulated machines', () => {
     },
   );
 
-  // @proves S0-35
   test('a run for some nodes changes only these, and does not call the cluster up', async () => {
     const simulated = await operatorWorld({ controlPlanes: 1, workers: 2 });
     const applyTo = (node: string) =>
@@ -47,7 +45,6 @@ describe('bring-up of simulated machines', () => {
     ]);
   });
 
-  // @proves F2-8
   test('with `cni: none` the run ends well and says that the nodes wait for a CNI; stages come in order', async () => {
     const simulated = await operatorWorld({ controlPlanes: 1, cni: 'none' });
 
@@ -63,7 +60,6 @@ describe('bring-up of simulated machines', () => {
     ]);
   });
 
-  // @proves S2-54
   test('the VIP is never called before it exists', async () => {
     const simulated = await operatorWorld({ controlPlanes: 1 });
     const dialled: string[] = [];
@@ -76,7 +72,6 @@ describe('bring-up of simulated machines', () => {
     expect(dialled).not.toContain('10.0.4.100');
   });
 
-  // @proves S2-33
   test('one phase is enough: leases serve until the config is there, the VIP is nobody’s way in before a node holds it, and nothing is left to flip', async () => {
     const simulated = await operatorWorld({ controlPlanes: 3, workers: 1 });
     const isHeld = (): boolean => machineAt(simulated.simulation, '10.0.4.100') !== undefined;
@@ -151,7 +146,6 @@ describe('bring-up of simulated machines', () => {
     expect(plan.steps).toEqual([]);
   });
 
-  // @proves F2-8
   test('health names the node that does not answer and the reason, and makes the other checks without it', async () => {
     const simulated = await operatorWorld({ controlPlanes: 3 });
     await simulated.apply();
@@ -269,7 +263,6 @@ describe('a rest between two looks', () => {
 });
 
 describe('faults', () => {
-  // @proves F0-1 F0-2
   test('an accepted config is no success: a node whose disk vanished is not installed, and the run says why', async () => {
     onTestFinished(useRealPacing());
     const simulated = await operatorWorld({ controlPlanes: 1 });
@@ -287,7 +280,6 @@ describe('faults', () => {
     });
   });
 
-  // @proves S2-38
   test.each(['broken', 'reply-lost', 'reply-held'] as const)(
     'a Bootstrap whose call is %s is observed, and one etcd is born',
     async (kind) => {

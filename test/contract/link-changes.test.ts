@@ -7,7 +7,6 @@ import { probed } from '../support/probed.ts';
 const withLinks = (links: string): string => FILE.replace('serial: S21 } }', `serial: S21 } }, links: [${links}]`);
 const OWN_LINK = 'mac: "00:23:24:00:00:21"';
 
-// @proves S3-8
 test.each([
   [`{ ${OWN_LINK} }, { name: eth7, addresses: [10.0.30.11/24] }`, 'the address 10.0.30.11'],
   [`{ ${OWN_LINK}, routes: [{ network: 10.9.0.0/16, gateway: 10.77.4.2 }] }`, 'the route to 10.9.0.0/16 by 10.77.4.2'],
@@ -17,7 +16,6 @@ test.each([
   expect(result).toMatchObject({ exit: 3, message: expect.stringContaining(missing) });
 });
 
-// @proves S3-8
 test('a route that the node gets is kept', async () => {
   const run = await edited(withLinks(`{ ${OWN_LINK}, routes: [{ network: 10.9.0.0/16, gateway: 10.0.4.2 }] }`));
 
@@ -83,7 +81,6 @@ test.each([
   expect(JSON.stringify(world.events)).toContain("it keeps a LinkConfig under its card's own name");
 });
 
-// @proves S3-8
 test('an address that moves to a link that is not there is not kept', async () => {
   const first = await edited(withLinks(`{ ${OWN_LINK}, addresses: [10.0.4.21/24, 10.0.4.99/24] }`));
   expect(await first.apply()).toMatchObject({ exit: 0 });
@@ -94,7 +91,6 @@ test('an address that moves to a link that is not there is not kept', async () =
   expect(result).toMatchObject({ exit: 3, message: expect.stringContaining('the address 10.0.4.99') });
 });
 
-// @proves S3-8
 test('an address on a dummy link is kept', async () => {
   const dummy = '{ apiVersion: v1alpha1, kind: DummyLinkConfig, name: d0, addresses: [{ address: 10.55.0.1/32 }] }';
   const run = await edited(FILE.replace('serial: S21 } }', `serial: S21 } }, patches: [${dummy}]`));

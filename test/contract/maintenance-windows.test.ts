@@ -35,7 +35,6 @@ function windowIn({ clock }: OperatorWorld, minutes: number, lasts: number): str
   return `{ hours: "${text(opens)}-${text(opens + lasts * MINUTE)}", timezone: UTC }`;
 }
 
-// @proves S2-43
 describe('outside of its maintenance window', () => {
   // The change that needs no window, and one of the image, which the nodes do not have until then.
   const more =

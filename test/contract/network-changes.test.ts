@@ -57,7 +57,6 @@ async function isStored(on: OperatorWorld, node: string): Promise<boolean> {
 }
 
 describe.each(['v1.11.6', 'v1.12.11', 'v1.13.9', 'v1.14.1'])('Talos %s', (talos) => {
-  // @proves S3-8
   test('a good change is tried on one node after another, and kept', async () => {
     const wish = { talos, planes: 1, workers: talos === 'v1.13.9' ? 1 : 0 };
     const before = await world(wish);
@@ -143,7 +142,6 @@ describe('a change that is wrong ends with the node on its old network, and no o
     await before.apply();
   });
 
-  // @proves S3-8
   test.each(wrong)('%s', async (_, change, why) => {
     const running = await activeText(before, 'cp-2');
     const after = await world(change, { inside: before });
@@ -160,7 +158,6 @@ describe('a change that is wrong ends with the node on its old network, and no o
   });
 });
 
-// @proves S4-28
 describe('a run that is killed while a node tries its new network', () => {
   async function killed(): Promise<OperatorWorld> {
     const before = await world({});

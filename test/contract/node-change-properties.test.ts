@@ -77,7 +77,6 @@ const broughtUp = once(async () => {
   return saveWorld(first);
 });
 
-// @proves S1-24 S2-43 F1-12 F1-13
 test('with any upgrade, rename or new hardware, failed call or killed run, quorum, limits and windows hold, and everything is put back', async () => {
   await assertSchedules(
     fc.asyncProperty(fc.array(attempts(), { maxLength: 1 }), wishes(), interruption(), async (before, last, stop) => {

@@ -6,7 +6,6 @@ import { operatorWorld, type OperatorWorld } from '../support/example-world.ts';
 const LABELLED = (config: string): string =>
   config.includes('type: worker') ? config.replace(/^machine:\n( +)/m, '$&nodeLabels: { tier: web }\n$1') : config;
 
-// @proves S3-22 S3-26
 test('labels that were set by hand are reported with their writer and their place in the file; one that conflicts with the config is reported apart; those of other programs are not', async () => {
   const simulated = await operatorWorld({ controlPlanes: 1, workers: 1 });
   await simulated.apply();

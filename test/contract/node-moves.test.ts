@@ -77,7 +77,6 @@ function placesOf({ simulation }: OperatorWorld): readonly (readonly unknown[])[
   return simulation.views().map(placeOf);
 }
 
-// @proves F1-12 F2-11
 describe('nodes of a running cluster get another address', () => {
   let before: OperatorWorld;
   beforeAll(async () => {
@@ -220,7 +219,6 @@ test('the VIP stays while the control plane that is to be the endpoint has not m
   expect(await activeText(before, 'cp-2')).toMatch(/endpoint: https:..10.0.4.100[^]*Layer2VIPConfig/);
 });
 
-// @proves S4-28
 describe('a run that moves a worker is killed', () => {
   let saved: () => WorldMachines;
   beforeAll(async () => {
@@ -294,7 +292,6 @@ describe('a run that moves a worker is killed', () => {
   });
 });
 
-// @proves F1-13
 test('a node gets another name when that is asked for: another Node with the labels and taints of the first one, and one member of etcd', async () => {
   const before = await world({ workers: 0 });
   await before.apply();
@@ -321,7 +318,6 @@ test('a node gets another name when that is asked for: another Node with the lab
   expect(members?.toSorted()).toEqual(['cp-1', 'cp-3', 'east']);
 });
 
-// @proves F1-13
 test('a node that gets another name and another address at once keeps nothing of the old ones', async () => {
   const before = await world({ planes: 1, nameserver: '1.1.1.1, 1.0.0.1' });
   await before.apply();
@@ -334,7 +330,6 @@ test('a node that gets another name and another address at once keeps nothing of
   expect(after.simulation.view('w-1').network.addresses.map(({ ip }) => ip)).toEqual(['10.0.4.150']);
 });
 
-// @proves S4-28 F1-13
 test('a run is killed after it has rebooted a node with another name, and the file has the old name again: the node gets that back', async () => {
   const before = await world({ planes: 1 });
   await before.apply();
@@ -373,7 +368,6 @@ test('a run is killed after it has rebooted a node with another name, and the fi
   expect(await asked.kubernetesNodes()).toMatchObject([{ name: 'cp-1' }, { name: 'w-1', unschedulable: false }]);
 });
 
-// @proves F1-13
 test('two running nodes whose names were swapped in the file are not taken for each other: nothing happens to either, and the way is said', async () => {
   const before = await world({ planes: 1, workers: 2 });
   await before.apply();
@@ -411,7 +405,6 @@ test('two running nodes whose names were swapped in the file are not taken for e
   expect(whole.simulation.views().map(({ node }) => node?.name)).toEqual(['cp-1', 'w-2', 'w-1']);
 });
 
-// @proves S4-28 F1-13
 test('a rename is killed before its reboot: a plain reboot is refused, and the old name in the file takes it back', async () => {
   const before = await world({ planes: 1 });
   await before.apply();
@@ -435,7 +428,6 @@ test('a rename is killed before its reboot: a plain reboot is refused, and the o
   expect(plan.steps.map(({ id }) => id)).toEqual(['unstage-config/w-1', 'probe-pods/after']);
 });
 
-// @proves S4-28
 test('a rename is killed after its reboot and taken back: the old Node does not hold another worker', async () => {
   const cluster = { planes: 1, workers: 2 };
   const before = await world(cluster);

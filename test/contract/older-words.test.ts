@@ -31,7 +31,6 @@ patches:${patches}`;
   return operatorWorld({ text, path: 'cluster.yaml' }, { confirmed: ['cp-1'], ...options });
 }
 
-// @proves S3-7
 test('from 1.13 to 1.14 with patches of the kubelet and the API server: upgrades alone, and later changes reach the nodes', async () => {
   const before = await world('v1.13.9', '2');
   await before.apply();
@@ -56,7 +55,6 @@ test('from 1.13 to 1.14 with patches of the kubelet and the API server: upgrades
   expect(left.differences.filter(({ isInert }) => isInert !== true)).toEqual([]);
 });
 
-// @proves S3-7
 test('the same with patches that are written as documents of 1.14 in the same change', async () => {
   const patches = (verbosity: string): string =>
     `\n  - { apiVersion: v1alpha1, kind: KubeletConfig, extraArgs: { v: "${verbosity}" } }`;
@@ -88,7 +86,6 @@ test('the same with patches that are written as documents of 1.14 in the same ch
   expect((await changed.plan()).plan.findings.map(({ rule }) => rule)).not.toContain('manifest-behind');
 });
 
-// @proves S3-7
 test('a node that came up with 1.11 takes a document of 1.12 and nothing else', async () => {
   const text = (talos: string): string => FILE.replace('v1.12.11', talos);
   const before = await operatorWorld({ text: text('v1.11.6') });

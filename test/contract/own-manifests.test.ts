@@ -68,7 +68,6 @@ test.each([
   expect(result.stdout + result.stderr).not.toContain('hunter2');
 });
 
-// @proves F2-14
 test('simulated machines get the manifest and the saved Secrets, and an offline plan installs only what has changed since', async () => {
   const { identity, recipient } = await generateIdentity();
   writeFileSync(folder.path('cni.yaml'), CNI);

@@ -55,7 +55,6 @@ async function conditionsOf(world: OperatorWorld): Promise<ReadonlyMap<string, C
   return new Map(conditions.map((condition) => [condition.name, condition]));
 }
 
-// @proves S1-7
 test('the extensions of each node are those of its schematic, with their versions; missing and extra ones are told', async () => {
   const world = await up(file('platform: metal, hardware: [intel], image: { extensions: [iscsi-tools] }'));
   const before = (await conditionsOf(world)).get('image-content');
@@ -73,7 +72,6 @@ test('the extensions of each node are those of its schematic, with their version
   });
 });
 
-// @proves F1-43
 test('an installer of one’s own is taken by its digest, and what it holds is verified after boot', async () => {
   const installer = `registry.example/own/installer:v1.13.9@sha256:${'ab'.repeat(32)}`;
   const text = file(
@@ -90,7 +88,6 @@ test('an installer of one’s own is taken by its digest, and what it holds is v
   expect(lacking).toMatchObject({ state: 'failed', message: 'cp-1: the image does not have firecracker' });
 });
 
-// @proves S2-6
 test('with its document an extension’s service runs; without it, status tells it as installed, not configured', async () => {
   const world = await up(
     file(
@@ -129,7 +126,6 @@ test('with its document an extension’s service runs; without it, status tells 
   });
 });
 
-// @proves F0-22
 test('firmware that the kernel asked for in vain is told with the extension that has it, and is no failure', async () => {
   const world = await up(file('platform: metal, hardware: [realtek-nic]'));
   const before = (await conditionsOf(world)).get('firmware');
@@ -147,7 +143,6 @@ test('firmware that the kernel asked for in vain is told with the extension that
   });
 });
 
-// @proves S1-46 S1-48
 test('a Strix Halo has its driver, devices and memory arguments after boot; no device plugin is expected', async () => {
   const world = await up(file('platform: metal, hardware: [amd-strix-halo]'));
 
@@ -164,7 +159,6 @@ test('a Strix Halo has its driver, devices and memory arguments after boot; no d
   );
 });
 
-// @proves S1-48
 test('an argument that the person took away is not asked for', async () => {
   const world = await up(file('platform: metal, hardware: [amd-strix-halo], image: { kernelArgs: [-amd_iommu] }'));
 
@@ -174,7 +168,6 @@ test('an argument that the person took away is not asked for', async () => {
   expect(found?.evidence.filter((line) => line.includes('ttm.pages_limit'))).toHaveLength(1);
 });
 
-// @proves S3-14 S3-16
 test('an NVIDIA node has its four modules, device, runtime services; only the feature expects label and resource', async () => {
   const world = await up(file('platform: metal, hardware: [nvidia-production], features: { nvidia: true }'));
 
@@ -194,7 +187,6 @@ test('an NVIDIA node has its four modules, device, runtime services; only the fe
   );
 });
 
-// @proves S1-1
 test('a feature is asked for on its nodes alone; of a node that does not answer it is not known, and does not pass', async () => {
   const text = `${HEAD}nodes:
   cp-1: { role: controlplane, platform: metal, address: 10.0.4.101, mac: "00:23:24:00:00:01", install: { disk: { serial: S1 } } }
@@ -238,7 +230,6 @@ test('the RuntimeClass that Ichor puts into the cluster is seen there, and a GPU
   );
 });
 
-// @proves S1-35 S1-36
 test('local-path-provisioner is found, and its path is compared with the mount of its volume', async () => {
   const world = await up(
     file(

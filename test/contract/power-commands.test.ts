@@ -180,7 +180,6 @@ describe('ichor status', () => {
 });
 
 describe('ichor power', () => {
-  // @proves S0-51
   it('shows each machine with its console, powers one off after a drain, and on again', async () => {
     const { succeeds, machine } = await running();
 
@@ -194,7 +193,6 @@ describe('ichor power', () => {
     expect(machine('w-1').power).toBe(true);
   });
 
-  // @proves F1-47
   it('keeps a machine off for its `offTime` in a cycle, and ends when it has its place again', async () => {
     const { succeeds, simulation, machine, clock } = await running();
     const offAt: number[] = [];
@@ -252,7 +250,6 @@ describe('ichor power', () => {
     );
   });
 
-  // @proves F1-46
   it('finds out before the drain that the BMC does not answer', async () => {
     const { ichor } = await running({ file: { 'w-1': 'ipmi: { address: 10.0.9.99 }' } });
 
@@ -263,7 +260,6 @@ describe('ichor power', () => {
     expect(text).not.toContain('drain');
   });
 
-  // @proves S0-29
   it('tells a person what to press, and waits until Talos answers in maintenance', async () => {
     const { succeeds, simulation } = await openLab({
       wiring: { 'w-1': 'manual: { on: press the left button, bootMenu: F12 }' },
@@ -285,7 +281,6 @@ describe('ichor power', () => {
     });
   });
 
-  // @proves S0-51
   it('restarts a running node through its firmware, which uses the boot override up', async () => {
     const { succeeds, machine } = await running();
     const { boots } = machine('w-1');

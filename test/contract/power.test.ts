@@ -244,7 +244,6 @@ describe('power control', () => {
     await expect(run(power.control.on(CALL))).rejects.toThrow('refuses a session for this user with cipher suite 8');
   });
 
-  // @proves F1-46
   it('gives ipmitool the password in its environment, and sends a refused one only once', async () => {
     const { wrongLogin, run, calls } = await open('ipmi: { address: 10.0.9.1 }');
 

@@ -29,7 +29,6 @@ const withMachine = (config: Readonly<Record<string, string>>): WorldOptions => 
   proxmox: (definition) => ({ ...definition, machines: [{ vmid: 301, node: 'atlas', config }] }),
 });
 
-// @proves S2-36 S2-7 S2-3 S2-22
 test('machines are made, one at its fixed address from the first moment, the other with a lease that is learned by its MAC; each has the device of the guest agent if its image has the agent', async () => {
   const world = await operatorWorld(file(`${CP}\n  w-1: { role: worker, address: dhcp, proxmox: { vmid: 311 } }`));
 
@@ -75,7 +74,6 @@ test('a machine that is made again has its MAC address, UUID and number again', 
 });
 
 describe('refused in words, and nothing made', () => {
-  // @proves S2-15
   test('a storage that takes no such content: with the command that makes it', async () => {
     const world = await operatorWorld(file(CP), {
       proxmox: (definition) => ({
@@ -124,7 +122,6 @@ describe('refused in words, and nothing made', () => {
     expect(world.simulation.faults.calls.get('proxmox create')).toBeUndefined();
   });
 
-  // @proves S2-14
   test('a download that is no image: nine bytes are noticed before a machine boots them', async () => {
     const world = await operatorWorld(file(CP), {
       proxmox: (definition) => ({ ...definition, isoAt: () => ({ sizeBytes: 9 }) }),

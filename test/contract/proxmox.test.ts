@@ -102,7 +102,6 @@ describe('who gets the token', () => {
     expect(world.simulation.faults.calls.get('proxmox storage')).toBe(before);
   });
 
-  // @proves S2-18
   test('the token comes from where the reference in the file points, and the certificate is the one that the file names', async () => {
     const cluster = await loadSound(`ichor: 1
 name: home

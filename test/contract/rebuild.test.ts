@@ -4,7 +4,6 @@ import { operatorWorld, type OperatorWorld, type WorldOptions } from '../support
 import type { Shape } from '../support/cluster-shape.ts';
 
 describe('a rebuild with workers that were kept', () => {
-  // @proves F0-4 F0-5
   test('wiped control planes go first; kept workers reboot once the new cluster answers, join it, and a second run does nothing', async () => {
     const simulated = await rebuilt({ controlPlanes: 3, workers: 2 });
     const before = bootsOf(simulated);
@@ -29,7 +28,6 @@ describe('a rebuild with workers that were kept', () => {
     expect(rebootsOf(simulated)).toEqual(calls);
   });
 
-  // @proves F0-5
   test('a worker that answers only when the new cluster is there is found out then, and rebooted', async () => {
     const simulated = await rebuilt({ controlPlanes: 1, workers: 1 });
     simulated.simulation.fault('w-1', { kind: 'silent' });
@@ -42,7 +40,6 @@ describe('a rebuild with workers that were kept', () => {
     expect(rebootsOf(simulated)).toEqual({ 'w-1': 1 });
   });
 
-  // @proves F0-5
   test('a reviewed plan that knew nothing of a kept worker does not reboot it', async () => {
     const simulated = await rebuilt({ controlPlanes: 1, workers: 1 });
     simulated.simulation.fault('w-1', { kind: 'silent' });
@@ -58,7 +55,6 @@ describe('a rebuild with workers that were kept', () => {
     expect(rebootsOf(simulated)).toEqual({});
   });
 
-  // @proves F0-5
   test.each([
     ['Bootstrap', 'cp-1'],
     ['Reboot', 'w-1'],
@@ -86,7 +82,6 @@ describe('a rebuild with workers that were kept', () => {
     },
   );
 
-  // @proves F0-5
   test('a worker that rebooted by itself before the new etcd was born joins without another reboot', async () => {
     const simulated = await rebuilt({ controlPlanes: 1, workers: 1 });
     simulated.simulation.fault('w-1', { kind: 'restart' });
@@ -98,7 +93,6 @@ describe('a rebuild with workers that were kept', () => {
   });
 });
 
-// @proves F0-9 S2-38
 test('a control plane that was kept with its etcd while the others were wiped: nothing is bootstrapped, confirmed or not, and it is said what to do; emptied, the cluster is born again', async () => {
   const simulated = await rebuilt({ controlPlanes: 3, confirmed: ['cp-1', 'cp-2', 'cp-3'] }, ['cp-1', 'cp-3']);
   const stop = new AbortController();

@@ -33,7 +33,6 @@ function changesOf(simulated: OperatorWorld): readonly (readonly [string, number
   return [...simulated.simulation.faults.calls].filter(([call]) => /Apply|Bootstrap|Reboot|Reset|Upgrade/.test(call));
 }
 
-// @proves F2-11
 describe('a renumbered file', () => {
   test('is no new cluster: one machine at an old address tells of the others, what has to follow is listed, nothing is done before a node is named', async () => {
     const before = changesOf(running);

@@ -24,7 +24,6 @@ ${['cp-1', 'cp-2', third, 'w-1'].map(node).join('\n')}
   return operatorWorld({ text, path: 'cluster.yaml' }, options);
 }
 
-// @proves F1-12
 describe('a machine is replaced under the same name', () => {
   const replaced = ['cp-2', 'w-1'];
   let before: OperatorWorld;

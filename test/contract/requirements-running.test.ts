@@ -7,7 +7,6 @@ import { operatorShell } from '../support/operator-shell.ts';
 const ONE = { controlPlanes: 1, network: { nameservers: ['1.1.1.1'] } };
 const ARGO = 'scheduling: true\ngitops: { argocd: { repo: https://git.example/home/ops, path: clusters/home } }\n';
 
-// @proves S2-4 S2-5 S2-9 S2-33 S2-56 S2-57 S2-60 S2-62 S2-65 S3-12 S4-13 S4-46 S4-48 S4-49 F2-1 F2-9 F3-14 F3-26
 test('three control planes come up with Cilium, then Argo CD, behind a VIP that fails over', async () => {
   const { ichor } = await operatorShell(fileOf({ controlPlanes: 3, cni: 'cilium' }) + ARGO);
 
@@ -34,7 +33,6 @@ test('three control planes come up with Cilium, then Argo CD, behind a VIP that 
   expect(await ichor('drill vip --yes')).toMatch(/10\.0\.4\.100 went from cp-\d to cp-\d/);
 });
 
-// @proves S0-60 S2-40 S2-41 S3-22 S3-26 F0-17 F4-1
 test('a running cluster gets a worker, a setting and a static address, and shows what others have changed', async () => {
   const text = fileOf({
     ...ONE,
@@ -63,7 +61,6 @@ test('a running cluster gets a worker, a setting and a static address, and shows
   expect(simulation.view('cp-1').machine.installation?.config?.match(/once\.example/g)).toHaveLength(1);
 });
 
-// @proves S1-7 S1-22 S1-51 S1-52 S2-67 F1-41 F1-44 F2-12 F4-21
 test('features are installed in stages, tried by use, checked by status, and removed again', async () => {
   const vm = (vmid: number): object => ({ proxmox: { node: 'atlas', vmid } });
   const { ichor, edit, witness } =
@@ -91,7 +88,6 @@ features:
   expect(await ichor('explain tailscale')).toContain('delete the devices in the tailnet');
 });
 
-// @proves S1-38 S1-43 S1-44 F0-6 F1-43
 test("Firecracker from one's own installer gets containerd's config only after its scratch file, by a reboot", async () => {
   const installer = `registry.example/own/installer:v1.13.9@sha256:${'ab'.repeat(32)}`;
   const image = { installer, extensions: ['kata-containers', 'firecracker'] };
@@ -110,7 +106,6 @@ features: { kata-firecracker: { after: blockfile-scratch, install: true } }
   expect(status).toMatch(/kata-containers/);
 });
 
-// @proves F1-30 F1-42
 test('an upgrade stops before it changes anything, and after a lost reply asks the node what it runs', async () => {
   const { ichor, edit, simulation } = await operatorShell(fileOf({ ...ONE, talos: 'v1.13.8' }));
   await ichor('apply --yes');
@@ -128,7 +123,6 @@ test('an upgrade stops before it changes anything, and after a lost reply asks t
   expect(upgrades()).toBe(1);
 });
 
-// @proves S1-34 F1-21 F1-22 F1-27 F3-18
 test('volumes get the disks that were meant, EPHEMERAL shrinks by a wipe, and a volume without a disk is refused', async () => {
   const volumes = {
     EPHEMERAL: { size: '100GB', disk: 'system' },
@@ -155,7 +149,6 @@ test('volumes get the disks that were meant, EPHEMERAL shrinks by a wipe, and a 
   expect(await ichor('apply --yes', 4)).toContain('`install.disk` matches /dev/sdb, and Talos runs from /dev/sda');
 });
 
-// @proves F0-15
 test('a link that the values of the CNI name must be on every node', async () => {
   const { ichor } = await operatorShell(
     fileOf({ ...ONE, network: { cni: { cilium: { values: { devices: ['bond7'] } } } } }),
@@ -164,7 +157,6 @@ test('a link that the values of the CNI name must be on every node', async () =>
   expect(await ichor('apply --yes', 4)).toContain('`devices` names bond7, and cp-1 has');
 });
 
-// @proves F2-20
 test('a VM that hangs has a link to its console, and is restarted through Proxmox VE', async () => {
   const proxmox = {
     url: 'https://atlas.example:8006',

@@ -121,7 +121,6 @@ test.each([
   300_000,
 );
 
-// @proves S4-76
 // A run that is never killed holds all steps of a node in one plan, between those of the others.
 test.each(['1.13.9', '1.14.1'] as const)(
   'three control planes and two workers on Talos %s take all secrets in one run, and then each alone',

@@ -34,7 +34,6 @@ function commitAndDelete({ clone }: SecretsProject, content: string | Uint8Array
   clone.commit();
 }
 
-// @proves S3-9
 test.each(['--git', '--staged'])(
   "%s reads all of Git's index from any folder, and its hint works there",
   async (flag) => {

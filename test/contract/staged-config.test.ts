@@ -38,7 +38,6 @@ async function killed(): Promise<OperatorWorld> {
   return before;
 }
 
-// @proves S4-28
 test('the next run takes it back before any reboot could bring it; what somebody else has staged is named', async () => {
   const before = await killed();
   const after = await world('[]', { inside: before });
@@ -60,7 +59,6 @@ test('the next run takes it back before any reboot could bring it; what somebody
   ]);
 });
 
-// @proves S4-28
 test('the next run leaves the node out because of an error, and a reboot brings it: it is still known to come from the file', async () => {
   const before = await killed();
   const wrong = await world('[]', { inside: before }, '10.0.4.112');
@@ -78,7 +76,6 @@ test('the next run leaves the node out because of an error, and a reboot brings 
   expect(await activeText(after, 'w-1')).not.toContain('GODEBUG');
 });
 
-// @proves S4-28
 test.each([
   ['a live change', 'env: { GODEBUG: x }, sysctls: { vm.max_map_count: "262144" }', 'vm.max_map_count'],
   ['another change for the reboot', 'env: { GODEBUG: x, no_proxy: nas }', 'no_proxy'],
@@ -92,7 +89,6 @@ test.each([
   expect(await activeText(after, 'w-1')).toContain(word);
 });
 
-// @proves S4-28
 test('the file is the same: the next run only reboots', async () => {
   const after = await world('[{ machine: { env: { GODEBUG: x } } }]', { inside: await killed(), confirmed: ['w-1'] });
 

@@ -28,7 +28,6 @@ const configMap = (name: string) => ({ apiVersion: 'v1', plural: 'configmaps', n
 const textIn = (on: OperatorWorld, name: string): Promise<unknown> =>
   on.withKubernetes(async ({ objects }) => (await objects.get(configMap(name)))?.['data']);
 
-// @proves S4-62 F1-39
 test('settings of kube-proxy and manifests in the config reach their objects, and what somebody else has changed stays', async () => {
   const before = await world('one', '2');
   await before.apply();
@@ -61,7 +60,6 @@ test('settings of kube-proxy and manifests in the config reach their objects, an
   expect((await changed.plan()).plan).toMatchObject({ steps: [], differences: [] });
 });
 
-// @proves S4-62
 test('a run that is stopped after the configs leaves the objects to the next, which needs no confirmation', async () => {
   const before = await world('one', '2');
   await before.apply();

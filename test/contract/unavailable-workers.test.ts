@@ -40,7 +40,6 @@ function fewestWorkers({ simulation }: OperatorWorld): () => number {
   return () => fewest;
 }
 
-// @proves F1-12
 test('a worker on new hardware counts as unavailable until it is Ready', async () => {
   const world = await withNewHardware();
   const fewest = fewestWorkers(world);
@@ -58,7 +57,6 @@ test('a worker on new hardware counts as unavailable until it is Ready', async (
   );
 });
 
-// @proves F1-12
 test('when new hardware fails to install, no other worker is disrupted', async () => {
   const world = await withNewHardware();
   world.simulation.fault('new-w-3', { kind: 'install-fails', message: 'exit code 1' });

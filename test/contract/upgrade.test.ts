@@ -84,7 +84,6 @@ describe('other extensions in the same version', () => {
     );
   });
 
-  // @proves S1-7
   test('a fresh install reports the extensions of its schematic, and its plan is empty', async () => {
     const { plan } = await before.plan();
 
@@ -93,7 +92,6 @@ describe('other extensions in the same version', () => {
     expect(plan).toMatchObject({ steps: [], differences: [], findings: [] });
   });
 
-  // @proves S1-6 S0-64
   test('the plan says it, and `image diff` agrees', async () => {
     const { plan, observation } = await after.plan();
     const drifts = after.cluster.nodes.map((node, index) => {
@@ -116,7 +114,6 @@ describe('other extensions in the same version', () => {
     expect(plan.differences).toEqual([]);
   });
 
-  // @proves S1-6 S1-7 S1-21
   test('apply brings every node there, one control plane at a time, and etcd keeps its majority', async () => {
     const fewest = fewestVoters(after);
 
@@ -173,7 +170,6 @@ describe.each([
   ['v1.12.10', 'v1.12.11', 'v1.35.4'],
   ['v1.13.9', 'v1.14.1', 'v1.36.3'],
 ])('from %s to %s', (talos, to, kubernetes) => {
-  // @proves F1-42
   test('a refused pull changes nothing and says what to look at; then every fault is lived through', async () => {
     const on = await world({ talos, kubernetes });
     await on.apply();
@@ -215,7 +211,6 @@ describe.each([
 });
 
 describe('a node that does not come back as it should', () => {
-  // @proves F1-30
   test('a reset in the middle boots the old entry: the run ends there, and another one takes it up', async () => {
     const on = await world({});
     await on.apply();
@@ -236,7 +231,6 @@ describe('a node that does not come back as it should', () => {
     expect(callsInTurn(on, 'Upgrade')).toEqual(['cp-2 Upgrade 1', 'cp-3 Upgrade 2', 'cp-1 Upgrade 1', 'w-1 Upgrade 1']);
   });
 
-  // @proves F1-30
   test('the first boot of the new version fails: the node goes back, the run ends there and says why', async () => {
     const on = await world({ planes: 1 }, { latencies: { bootPause: 20_000 } });
     await on.apply();
@@ -252,7 +246,6 @@ describe('a node that does not come back as it should', () => {
     expect((await on.kubernetesNodes()).map(({ unschedulable }) => unschedulable)).toEqual([false, false]);
   });
 
-  // @proves F1-43
   test('an installer of one’s own, by digest, is taken and what it holds is looked at afterwards', async () => {
     const digest = 'c'.repeat(64);
     const own = `registry.example/own/installer@sha256:${digest}`;

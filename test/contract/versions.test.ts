@@ -64,12 +64,10 @@ async function expectUp(rehearsal: OperatorWorld): Promise<void> {
 describe.each(['v1.11.6', 'v1.12.11', 'v1.13.9', 'v1.14.1'] as const)('Talos %s', (talos) => {
   const kubernetes = KUBERNETES[talos];
 
-  // @proves S0-2 S4-44
   test('three control planes and two workers with static addresses, from leases to their own', async () => {
     await expectUp(await operatorWorld(fileOf({ talos, kubernetes, controlPlanes: 3, workers: 2 })));
   });
 
-  // @proves F2-8
   test('with `cni: none` it ends when the nodes wait for nothing but a CNI, and is Ready once there is one', async () => {
     const rehearsal = await operatorWorld(fileOf({ talos, kubernetes, cni: 'none', controlPlanes: 1, workers: 1 }));
 
@@ -81,7 +79,6 @@ describe.each(['v1.11.6', 'v1.12.11', 'v1.13.9', 'v1.14.1'] as const)('Talos %s'
     await expectUp(rehearsal);
   });
 
-  // @proves F1-14
   test('nodes on DHCP are found by their MACs, also where the lease is another one after the install', async () => {
     const rehearsal = await operatorWorld(fileOf({ talos, kubernetes, controlPlanes: 1, workers: 1, address: 'dhcp' }));
     rehearsal.simulation.fault('cp-1', { kind: 'address', ip: '10.0.4.177', atOnce: false });

@@ -11,7 +11,6 @@ import { watchedFleet } from '../support/watched-fleet.ts';
 
 const HOUR = 3_600_000;
 
-// @proves S0-58
 test('a node that dies is reported once, also across a restart, and once more when it is back', async () => {
   const fleet = await watchedFleet({ home: 4 });
   const first = await fleet.watch();
@@ -46,7 +45,6 @@ test('a node that dies is reported once, also across a restart, and once more wh
   expect(fleet.clock.pendingTimers()).toBe(0);
 });
 
-// @proves S4-67
 test('a config that somebody has edited by hand is reported as drift', async () => {
   const fleet = await watchedFleet({ home: 1 });
   const watch = await fleet.watch('--alert-after 0');

@@ -43,7 +43,6 @@ test.each(['cp-3', 'w-1'])('without a majority %s is not called removed', async 
   });
 });
 
-// @proves S0-34
 test('the last control plane that is left keeps its etcd data unless that is named', async () => {
   const run = await withDead(['cp-2', 'cp-3'], THREE, ['cp-1']);
 
@@ -129,7 +128,6 @@ test('a node that is yet to join does not hold up the removal of the one whose a
   expect(await run.work(remove('w-1'))).toMatchObject({ exit: 0, message: 'w-1 is out of the cluster' });
 });
 
-// @proves S0-34
 test('data that a reset of STATE has left is neither called wiped nor missing', async () => {
   const run = await edited(FILE, { confirmed: ['cp-1'] });
   expect(await run.work({ ...reset('cp-1'), what: ['STATE'] })).toMatchObject({ exit: 0 });
@@ -140,7 +138,6 @@ test('data that a reset of STATE has left is neither called wiped nor missing', 
   );
 });
 
-// @proves S0-34
 test('a node is not wiped when `--at` names another machine', async () => {
   const run = await edited(THREE, { confirmed: ['w-1'], at: new Map([['w-1', '10.0.4.13']]) }, three);
 

@@ -39,7 +39,6 @@ describe('a load balancer outside of the cluster', () => {
   });
   afterAll(() => sandbox.remove());
 
-  // @proves F1-11 F1-10
   it('a control plane that is added to the file is in every list made from it, and has the names that the others have', async () => {
     const of = async (name: string) => ({
       backends: JSON.parse(await stdout('export', 'balancer', '--file', name, '--output', 'json')).backends.map(

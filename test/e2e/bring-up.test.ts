@@ -50,7 +50,6 @@ describe('a cluster from nothing, by the built program over sockets', () => {
     ]);
   });
 
-  // @proves S0-53
   it('looks at every machine before anything is applied, without secrets', async () => {
     let result = await sandbox.run(['check', '--live', ...world()]);
     // On a busy computer a simulated second may be too short for an answer.
@@ -63,7 +62,6 @@ describe('a cluster from nothing, by the built program over sockets', () => {
     expect(existsSync(sandbox.path('secrets.yaml'))).toBe(false);
   });
 
-  // @proves S2-53 S4-40 S4-44 S4-45 F1-9 F1-14
   it('brings three control planes up from their leases to their own addresses, bootstrapped once, each done when it votes', async () => {
     const result = await sandbox.run(['apply', '--yes', '--plaintext', ...world()]);
 
@@ -86,7 +84,6 @@ describe('a cluster from nothing, by the built program over sockets', () => {
     expect(apply.stderr).not.toContain('bootstrap etcd');
   });
 
-  // @proves S4-41 S4-43 F2-8
   it('shows each node with its version, and every condition in status, stage by stage', async () => {
     const result = await sandbox.run(['status', '--output', 'json', ...world()]);
     const { observation, conditions } = JSON.parse(result.stdout);
@@ -108,7 +105,6 @@ describe('a cluster from nothing, by the built program over sockets', () => {
     expect([...stages].slice(0, 3)).toEqual(['talos-api', 'kubernetes-api', 'ready']);
   });
 
-  // @proves S3-10
   it('keeps the secrets that were made once, readable by their owner only', async () => {
     const before = readFileSync(sandbox.path('secrets.yaml'), 'utf8');
 
@@ -118,7 +114,6 @@ describe('a cluster from nothing, by the built program over sockets', () => {
     expect(statSync(sandbox.path('secrets.yaml')).mode & 0o777).toBe(0o600);
   });
 
-  // @proves S4-9 S4-39 S4-42 S2-54 S2-55 S2-8
   it('merges kubeconfig and talosconfig: other contexts stay, endpoints are nodes, never the VIP', async () => {
     mkdirSync(sandbox.path('home', '.talos'), { recursive: true });
     writeFileSync(
@@ -138,7 +133,6 @@ describe('a cluster from nothing, by the built program over sockets', () => {
     expect(statSync(sandbox.path('home', '.kube', 'config')).mode & 0o777).toBe(0o600);
   });
 
-  // @proves F0-10
   it('leaves the entry of another cluster alone that has the same name, and replaces it when told that it is gone', async () => {
     const entry = 'context: home\ncontexts:\n    home:\n        endpoints: [192.0.2.1]\n        ca: YQ==\n';
     writeFileSync(sandbox.path('earlier'), entry);
@@ -155,7 +149,6 @@ describe('a cluster from nothing, by the built program over sockets', () => {
     expect(parse(readFileSync(sandbox.path('earlier'), 'utf8')).contexts.home.endpoints).toContain('10.0.4.101');
   });
 
-  // @proves S0-53
   it('finds the talosconfig that was just written right, and one of fewer nodes not', async () => {
     const right = await sandbox.run(['check', '--live', '--output', 'json', ...world()]);
     const path = sandbox.path('home', '.talos', 'config');
@@ -172,7 +165,6 @@ describe('a cluster from nothing, by the built program over sockets', () => {
     ]);
   });
 
-  // @proves S0-53
   it('tells of the machines also where the talosconfig cannot be read', async () => {
     const path = sandbox.path('home', '.talos', 'config');
     const before = readFileSync(path, 'utf8');
@@ -198,7 +190,6 @@ describe('a cluster from nothing, by the built program over sockets', () => {
     expect(plan.stdout).toMatch(/~ (cp-\d ){3} add machine.sysctls.vm.max_map_count: 262144 +no restart/);
   });
 
-  // @proves F2-11
   it('a renumbered file is no new cluster: found by the talosconfig, listed, and left alone', async () => {
     writeFileSync(sandbox.path('moved.yaml'), SPEC.replaceAll('10.0.4.', '10.0.5.'));
 

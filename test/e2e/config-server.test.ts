@@ -117,7 +117,6 @@ describe('ichor serve config', () => {
     server.process.stdin?.write(`${line}\n`);
   }
 
-  // @proves S4-14 S4-74
   it('machines fetch their own configs over TLS, install and come up, and apply sends them none', async () => {
     const apply = sandbox.start(['apply', '--yes', '--world', simulator.world]);
     await server.waitFor('"why":"cp-1 is not armed"');
@@ -133,7 +132,6 @@ describe('ichor serve config', () => {
     expect(served).toHaveLength(4);
   });
 
-  // @proves S4-14
   it('no config and no secret passes in the clear, is logged or is kept', async () => {
     const [token = ''] = /(?<=trustdinfo:\s+token: )\S+/.exec(readFileSync(sandbox.path('secrets.yaml'), 'utf8')) ?? [];
     const journal = readFileSync(sandbox.path('seen.json.state', 'lab', 'runs', 'config-server.ndjson'), 'utf8');
@@ -145,7 +143,6 @@ describe('ichor serve config', () => {
         expect(text).not.toContain(secret);
   });
 
-  // @proves S4-14
   it('a machine that is not in the file gets nothing, and maintenance if somebody wants it', async () => {
     const foreign = await startSimulator(sandbox, 'foreign.yaml', {
       speed: 60,
@@ -178,7 +175,6 @@ describe('ichor serve config', () => {
     expect(found.stdout, found.stderr).toContain('00:23:24:00:00:92');
   });
 
-  // @proves S4-14
   it('a second config is refused, also by a server that was killed and started again, until somebody allows it', async () => {
     await simulator.command({ machine: 'w-1', fault: { kind: 'boot-entry', entry: 'reset' } });
     await server.waitFor('w-1 already received its config at');
@@ -215,7 +211,6 @@ describe('ichor serve config', () => {
     await server.waitFor('"kind":"served"');
   });
 
-  // @proves S4-14
   it('boot scripts carry the same arguments, and nothing secret', async () => {
     const { code, stderr } = await sandbox.run([
       'export',
@@ -234,7 +229,6 @@ describe('ichor serve config', () => {
     expect(script).not.toContain('PRIVATE KEY');
   });
 
-  // @proves S4-14
   it.runIf(hasPrograms('curl'))(
     'curl trusts it by the authority in the kernel arguments, and gets nothing without a token',
     () => {

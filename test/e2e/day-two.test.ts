@@ -48,7 +48,6 @@ const calls = async (method: string) =>
     call.endsWith(` ${method}`) ? `${call} ${count}` : [],
   );
 
-// @proves F3-27 S3-21 S0-52
 test('status is a check for scripts; services and logs of a node take one command each', async () => {
   await ichor(0, 'status');
   expect(await ichor(0, 'services w-1')).toContain('kubelet Running healthy');
@@ -69,7 +68,6 @@ test('status of several clusters ends although two of them have no machines', as
   expect(await ichor(5, `status cluster.yaml ${others.join(' ')}`)).toMatch(/home .*away-5 no node answers/);
 });
 
-// @proves F0-25 F0-26 F3-28 F4-19 F4-28
 test('a change is planned without secrets and network, and a reviewed plan runs once', async () => {
   await ichor(0, 'status --out seen.json');
   edit('nodes:', 'patches:\n  - machine: { sysctls: { vm.swappiness: "1" } }\nnodes:');
@@ -86,7 +84,6 @@ test('a change is planned without secrets and network, and a reviewed plan runs 
   expect(await ichor(4, 'apply --plan plan.json')).toContain('out of date');
 });
 
-// @proves S3-6 S3-7 F0-7 F2-3 F4-22 F4-23
 test('settings that restart a service go node by node without an upgrade, the owner of the VIP last', async () => {
   const apiServer = '{ extraArgs: { default-unreachable-toleration-seconds: "60" } }';
   edit('patches:', `patches:\n  - cluster: { apiServer: ${apiServer} }`);
@@ -100,7 +97,6 @@ test('settings that restart a service go node by node without an upgrade, the ow
   expect([await calls('Upgrade'), await calls('Reboot')]).toEqual([[], []]);
 });
 
-// @proves F0-21 S1-45
 test('a taint is written to the Node; a setting that needs a reboot waits until the node is named', async () => {
   await ichor(0, 'status --out seen.json');
   edit('S6Z22 } }', 'S6Z22 } }, taints: { slow: PreferNoSchedule }, patches: [{ machine: { env: { A: b } } }]');
@@ -115,7 +111,6 @@ test('a taint is written to the Node; a setting that needs a reboot waits until 
   expect([rebootsBefore, await calls('Reboot')]).toEqual([[], ['w-2 Reboot 1']]);
 });
 
-// @proves S1-17 S1-23 S1-24 S1-25 S3-8 F1-35 F1-36 F1-37 F4-24
 test('one node gets an extension past a budget, which is named before and put back afterwards', async () => {
   const matchLabels = { app: 'db' };
   const metadata = { name: 'db', namespace: 'default' };
@@ -143,7 +138,6 @@ test('one node gets an extension past a budget, which is named before and put ba
   expect((await nodes()).filter(({ unschedulable }) => unschedulable)).toEqual([]);
 });
 
-// @proves S0-56 F4-25
 test('a drill reboots a node past the budget, and measures the recovery', async () => {
   const said = await ichor(0, 'drill node w-1 --yes');
 
@@ -157,7 +151,6 @@ test('a drill reboots a node past the budget, and measures the recovery', async 
   await kubernetes(async ({ objects }) => objects.remove(BUDGET, (await objects.get(BUDGET))?.metadata.uid ?? ''));
 });
 
-// @proves S4-61 S4-62 F1-39
 test('Kubernetes is upgraded without a reboot, and the plan names the manifests that change', async () => {
   const reboots = await calls('Reboot');
   edit('v1.35.4', 'v1.36.3');
@@ -169,7 +162,6 @@ test('Kubernetes is upgraded without a reboot, and the plan names the manifests 
   expect(await calls('Reboot')).toEqual(reboots);
 });
 
-// @proves F1-12 F1-13 F0-13 S2-43
 test('a node gets another address and name only when asked, and has one Node afterwards', async () => {
   edit('10.0.4.122', '10.0.4.132');
   expect(await ichor(4, 'apply --yes')).toContain('--confirm move:w-2');
@@ -183,7 +175,6 @@ test('a node gets another address and name only when asked, and has one Node aft
   expect(moved.map(({ name }) => name)).toEqual(['w-9']);
 });
 
-// @proves S0-25 S0-26 S0-27 S0-28 S0-30 S0-33 S0-34
 test('a reset needs the name, ends in maintenance, and apply installs the node again', async () => {
   const refused = await ichor(4, 'reset w-1 --no-graceful --yes');
   const resetsBefore = await calls('Reset');
@@ -210,7 +201,6 @@ test('what somebody has changed on a node is drift, until `import live` takes it
   await ichor(0, 'plan');
 });
 
-// @proves F0-12
 test('a control plane is removed from etcd, Kubernetes and the file', async () => {
   await ichor(0, 'remove cp-3 --confirm cp-3 --edit --yes');
 
@@ -220,7 +210,6 @@ test('a control plane is removed from etcd, Kubernetes and the file', async () =
   await ichor(0, 'plan');
 });
 
-// @proves F1-34
 test('no node reboots while a Longhorn volume lacks copies', async () => {
   const put = (plural: string, manifest: Manifest) =>
     kubernetes(({ objects }) => {
@@ -254,7 +243,6 @@ test('no node reboots while a Longhorn volume lacks copies', async () => {
   expect(await calls('Reboot')).not.toEqual(reboots);
 });
 
-// @proves F1-33
 test('a node that does not come back is named before the deadline, with the boot entries to take and to avoid', async () => {
   await simulator.rule({ machine: 'w-1', method: 'Reboot', fault: { kind: 'reply-held' } });
   const run = sandbox.start(['reboot', 'w-1', '--yes'], { ICHOR_WORLD: simulator.world });
@@ -271,7 +259,6 @@ test('a node that does not come back is named before the deadline, with the boot
   expect(stderr).toMatch(/longer than expected.*only a Talos version.*Never choose one that says "Reset"/);
 });
 
-// @proves F0-12
 test('a dead node is removed although another one has its address now', async () => {
   const text = readFileSync(sandbox.path('cluster.yaml'), 'utf8');
   writeFileSync(sandbox.path('cluster.yaml'), text.replace(/^ {2}w-1:.*\n(?: {4}.*\n)*/m, ''));

@@ -40,7 +40,6 @@ describe('discover --write', () => {
     return sandbox.run(['discover', '--world', simulator.world, ...more]);
   }
 
-  // @proves S2-29 S2-36
   it('finds nodes by MAC on the network and writes their leases in place: shown first, nothing else touched, written whole', async () => {
     let found: readonly { readonly node?: string; readonly address: string; readonly hardware: readonly string[] }[] =
       [];

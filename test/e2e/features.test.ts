@@ -28,7 +28,6 @@ function apply(...more: readonly string[]): RunningCli {
   return sandbox.start(['apply', '--yes', '--verbose', '--confirm', 'cp-1', ...more, '--world', simulator.world]);
 }
 
-// @proves S1-20
 it('image and documents go in one apply, also when it is killed in between', async () => {
   write('features: { tailscale: { authKey: { env: TS_KEY } } }\n');
   const plan = await sandbox.run(['plan', '--world', simulator.world]);
@@ -49,7 +48,6 @@ it('image and documents go in one apply, also when it is killed in between', asy
   expect(calls['cp-1 Upgrade']).toBe(1);
 });
 
-// @proves S1-20
 it('taken out of the file, the extension goes first and its document after it', async () => {
   write('');
 

@@ -10,7 +10,6 @@ describe('a fresh clone', () => {
   const sandbox = new Sandbox();
   afterAll(() => sandbox.remove());
 
-  // @proves F4-20 S2-27 S2-35 S3-27
   it('a clone and the age key are enough to plan; a plan that was made before the file was edited is refused, and the next one is rendered again', async () => {
     const { identity, recipient } = await generateIdentity();
     const key = { SOPS_AGE_KEY: identity };

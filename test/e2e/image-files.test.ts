@@ -105,7 +105,6 @@ describe('ichor image download', () => {
     expect(factory.requests.slice(before).filter((request) => /^GET .*\.iso$/.test(request))).toHaveLength(1);
   });
 
-  // @proves S0-46
   it('the stick’s ISO stays at its Talos while the installer moves on', async () => {
     const urls = async (): Promise<{ readonly iso: string; readonly installer: string }> =>
       JSON.parse((await sandbox.run(['image', 'urls', '--output', 'json'])).stdout).nodes[0].urls;
@@ -120,7 +119,6 @@ describe('ichor image download', () => {
     expect(stderr).toContain('/v1.13.4/metal-amd64.iso');
   });
 
-  // @proves S2-14
   it('a file that is no image is not kept, and says what it is', async () => {
     factory.faults.add({ path: '/image/', fault: { kind: 'web-page' } });
     const { code, stderr } = await sandbox.run(['image', 'download', 'cp-1']);
@@ -131,7 +129,6 @@ describe('ichor image download', () => {
 });
 
 describe('a factory that publishes checksums', () => {
-  // @proves S4-28
   it('one byte that changed on the way is found, and nothing of the file is kept', async () => {
     const enterprise = createSimFactory({ clock: wallClock, versions: ['v1.13.4'], isEnterprise: true });
     const own = await new Promise<ServerType>((resolve) => {
@@ -155,7 +152,6 @@ describe('a factory that publishes checksums', () => {
 });
 
 describe('ichor image bundle', () => {
-  // @proves S4-73
   it('what was collected is whole, is served without the internet, and a change of it on the way is found', async () => {
     const made = await sandbox.run([
       'image',
@@ -253,7 +249,6 @@ process.stdout.write(JSON.stringify(listing));
   const nameOf = (path: string): string => path.split('/').at(-1) ?? '';
   const firstByte = (): number => readFileSync(sandbox.path('stick.img'))[32_769] ?? 0;
 
-  // @proves S0-42 S0-62
   it('lists the stick, downloads the node’s ISO, writes it with progress, reads it back and finds it equal', async () => {
     const listed = await usb();
     expect(listed.stdout).toContain(`${device}: Stand-in for a stick, serial T1`);
@@ -281,7 +276,6 @@ process.stdout.write(JSON.stringify(listing));
     expect(stderr).not.toContain('plain Talos');
   });
 
-  // @proves S0-43
   it('asks for the name of the device, and writes nothing when it is another', async () => {
     await sandbox.run(['image', 'download', 'cp-1', '--to', 'talos.iso']);
     const typed = (answer: string) =>
@@ -317,7 +311,6 @@ process.stdout.write(JSON.stringify(listing));
     return new Promise((resolve) => child.once('close', (code) => resolve({ code, output })));
   }
 
-  // @proves S0-43
   it('refuses a mounted stick, a disk of this system, a stick that is too small, and one that nobody can be asked about', async () => {
     const image = sandbox.path('talos.iso');
     await sandbox.run(['image', 'download', 'cp-1', '--to', image]);

@@ -23,7 +23,6 @@ describe('ichor export instructions', () => {
     sandbox.run(['export', 'instructions', ...file, ...args]);
   const read = (name: string): string => readFileSync(sandbox.path(name), 'utf8');
 
-  // @proves S3-1 S3-2
   it('says which paths it is about, what Talos is, what not to do, and what this cluster has', async () => {
     const { code, stdout, stderr } = await write();
 
@@ -41,7 +40,6 @@ describe('ichor export instructions', () => {
       expect(stdout).toContain(words);
   });
 
-  // @proves S3-1
   it('every command that it names is one', async () => {
     const { stdout } = await write();
     const commands = new Set(
@@ -64,7 +62,6 @@ describe('ichor export instructions', () => {
       expect((await sandbox.run([...command.split(' '), '--help'])).stdout).toContain(`ichor ${command}`);
   });
 
-  // @proves S3-1
   it.for([
     ['copilot', /^---\napplyTo: "iac\/talos\/\*\*"\n---\n/],
     ['cursor', /^---\ndescription: "Talos cluster home"\nglobs: iac\/talos\/\*\*\nalwaysApply: false\n---\n/],
@@ -72,7 +69,6 @@ describe('ichor export instructions', () => {
     expect((await write('--for', reader)).stdout).toMatch(front);
   });
 
-  // @proves S3-1
   it('renews what it wrote, keeps what people wrote, and touches no file of theirs unless told to', async () => {
     writeFileSync(sandbox.path('AGENTS.md'), '# Ours\n');
 

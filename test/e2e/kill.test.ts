@@ -118,7 +118,6 @@ describe('killed before and during every changing call', () => {
     await scene.simulator.clear();
   });
 
-  // @proves F0-9
   it('with the first control plane silent after that, the next run waits for it and bootstraps nobody else; stopped, it says how to go on', async () => {
     await scene.simulator.command({ machine: 'cp-1', fault: { kind: 'silent' } });
     const before = await scene.simulator.inspect();
@@ -136,7 +135,6 @@ describe('killed before and during every changing call', () => {
     expect(changes(after.calls)).toEqual(changes(before.calls));
   });
 
-  // @proves S2-37 S2-38
   it('ends as one cluster when it is let finish, and the next run finds nothing to do', async () => {
     await scene.simulator.command({ machine: 'cp-1', fault: { kind: 'heal' } });
 
@@ -178,7 +176,6 @@ describe('killed after every changing call, and calls that break', () => {
     await scene.simulator.clear();
   });
 
-  // @proves S2-38
   it('ends as one cluster, and the next run finds nothing to do', async () => {
     const result = await scene.apply().ended;
 

@@ -16,7 +16,6 @@ const erase = (nodes: readonly string[]): string => nodes.map((node) => `erase:$
 const ready = ({ simulation }: Shell): readonly string[] =>
   simulation.inspect().flatMap(({ name, nodeReady, power }) => (nodeReady && power ? name : []));
 
-// @proves S0-31 S0-32 S0-36 S0-49 S0-63 F1-23 F3-1 F3-5
 test('a cluster of VMs on three hosts and bare metal comes up, gets a larger VM, is rebuilt and is destroyed', async () => {
   const api = 'url: "https://nuc:8006", token: { env: PROXMOX_TOKEN }, disk: 32GiB';
   const shell = await operatorShell(
@@ -74,7 +73,6 @@ test('a cluster of VMs on three hosts and bare metal comes up, gets a larger VM,
   expect(await ichor('destroy --yes')).toContain('tiles has nothing left to wipe');
 }, 600_000);
 
-// @proves S2-1 S2-25 S2-26 F2-13 F3-24
 test('a cluster of five VMs comes up, gets a data disk, keeps that and its Secrets through a rebuild, and is destroyed', async () => {
   const shell = await operatorShell(`${fileOf('2-proxmox')}keep: { secrets: [default/sealing-key] }\n`);
   const { ichor, witness } = shell;

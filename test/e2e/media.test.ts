@@ -60,7 +60,6 @@ describe.skipIf(reason !== undefined)(
       return found;
     }
 
-    // @proves S0-42 S0-62
     test('an ISO is written to a block device, flushed, read back from it and found equal', async () => {
       const written = await writeMedia(world, { imagePath, device: await find(), confirmation: path, rules });
 
@@ -72,7 +71,6 @@ describe.skipIf(reason !== undefined)(
       expect(head.equals(ISO)).toBe(true);
     });
 
-    // @proves S0-43
     test('without the exception for tests a loop device is refused like any disk that is not removable', async () => {
       await expect(writeMedia(world, { imagePath, device: await find(), confirmation: path })).rejects.toMatchObject({
         code: 'refused',
@@ -80,7 +78,6 @@ describe.skipIf(reason !== undefined)(
       });
     });
 
-    // @proves S0-43
     test('the disk that this system runs from is never offered', async () => {
       const system = (await readBlockDevices(run)).filter((device) => JSON.stringify(device).includes('"/"'));
 

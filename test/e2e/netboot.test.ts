@@ -64,7 +64,6 @@ describe('ichor export netboot', () => {
   const boot = (mac: string, uuid = ''): Promise<IpxeOutcome> =>
     runIpxe(`${server}/ipxe/boot.ipxe`, { settings: { 'netX/mac': mac, uuid }, fetch });
 
-  // @proves S0-37 S0-39 S4-26 S4-27
   it('each machine fetches its own kernel, initramfs and arguments by its MAC, from a path with the version', async () => {
     const { code, stderr, stdout } = await sandbox.run([
       'export',
@@ -91,7 +90,6 @@ describe('ichor export netboot', () => {
     expect(Object.keys(worker.initrds)).toEqual(['initramfs.xz']);
   });
 
-  // @proves S4-22
   it('the arguments on each script are the factory’s own', async () => {
     const [{ urls }] = JSON.parse(
       (await sandbox.run(['image', 'urls', '--node', 'w-1', '--output', 'json'])).stdout,
@@ -115,7 +113,6 @@ describe('ichor export netboot', () => {
     });
   });
 
-  // @proves S4-15 S4-20
   it('for matchbox it writes groups and profiles; those of a node that is gone are taken away, others’ files stay', async () => {
     mkdirSync(sandbox.path('matchbox', 'groups'), { recursive: true });
     writeFileSync(sandbox.path('matchbox', 'groups', 'printer.json'), '{"id":"printer","profile":"x"}');
@@ -160,7 +157,6 @@ describe('ichor export netboot', () => {
     expect(stderr).toContain('hint:');
   });
 
-  // @proves S0-47
   it('primary, backup and image host of the file are what list and explain say and what the files are made for', async () => {
     const policy = 'boot: { primary: usb, backup: pxe, server: "http://10.0.4.2:8080" }';
     const text = readFileSync(sandbox.path('cluster.yaml'), 'utf8').replace(

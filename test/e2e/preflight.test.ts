@@ -93,7 +93,6 @@ ${ichor} ${command}`;
     });
   }
 
-  // @proves S0-53
   it.runIf(canFilter)('tells filtered, refused and no route apart, per node, before anything is applied', () => {
     const result = inside(
       'check --live --output json',
@@ -116,7 +115,6 @@ ${ichor} ${command}`;
     expect(result.status).toBe(5);
   });
 
-  // @proves S0-53
   it.runIf(canFilter)('says the same in `plan`, and an open firewall is no finding', () => {
     const result = inside(
       'plan --output json',

@@ -48,7 +48,6 @@ describe('a cluster whose machine is still to be made', () => {
     await simulator.clear();
   };
 
-  // @proves S2-20 S2-22
   it('plan shows what would be made, and why, and makes nothing', async () => {
     const { code, stdout } = await sandbox.run(['plan', '--verbose', '--world', simulator.world]);
 
@@ -67,7 +66,6 @@ describe('a cluster whose machine is still to be made', () => {
     expect(await calls('create')).toBe(1);
   });
 
-  // @proves S2-36 S2-3 S2-12 S2-51 S2-21
   it('the next run goes on with that very machine, and brings the cluster up', async () => {
     const { code, stderr } = await apply().ended;
     const { machines } = await simulator.inspect();
@@ -112,7 +110,6 @@ describe('a cluster whose machine is still to be made', () => {
     expect(stdout).toMatch(/--confirm reboot:cp-1[^]*memory: 8192 MiB -> 16384 MiB/);
   });
 
-  // @proves F3-21
   it('memory that its host cannot spare is refused', async () => {
     writeFileSync(sandbox.path('cluster.yaml'), FILE.replace('8GiB', '16GiB, hostReserve: 16TiB'));
 
@@ -121,7 +118,6 @@ describe('a cluster whose machine is still to be made', () => {
     expect([code, stderr]).toEqual([4, expect.stringContaining('its guests would get 16 GiB')]);
   });
 
-  // @proves F2-15
   it('another image is an upgrade, and no new disk', async () => {
     writeFileSync(sandbox.path('cluster.yaml'), `${FILE}image: { extensions: [iscsi-tools] }\n`);
 
@@ -131,7 +127,6 @@ describe('a cluster whose machine is still to be made', () => {
     expect(kinds.filter((kind: string) => /^upgrade$|-vm$|-disk$/.test(kind))).toEqual(['upgrade']);
   });
 
-  // @proves F3-5 F3-22
   it('`apply` gives the VM more memory, a data disk, devices and a TPM, once the reboot is confirmed', async () => {
     writeFileSync(
       sandbox.path('cluster.yaml'),

@@ -23,7 +23,6 @@ function apply(more: readonly string[] = []): RunningCli {
   return sandbox.start(['apply', '--yes', ...more, '--world', simulator.world]);
 }
 
-// @proves F0-4 F0-5 S0-2
 it('killed while the kept worker is asked to reboot, and started again, the cluster is whole and the worker has rebooted once', async () => {
   await simulator.command({ machine: 'cp-1', fault: { kind: 'boot-entry', entry: 'reset' } });
   await simulator.rule({ machine: 'w-1', method: 'Reboot', nth: 1, fault: { kind: 'reply-held' } });

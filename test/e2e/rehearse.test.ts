@@ -41,7 +41,6 @@ describe('rehearse', () => {
     expect(readdirSync(sandbox.path('home'))).toEqual([]);
   });
 
-  // @proves F0-2
   it('steps end when the node was seen to run from its disk and to be Ready', () => {
     const done = lines.flatMap(({ kind, evidence }) => (kind === 'step-done' ? [evidence] : []));
 
@@ -54,7 +53,6 @@ describe('rehearse', () => {
     );
   });
 
-  // @proves S0-45 S1-47
   it('the node has the extensions and the kernel arguments of its schematic', () => {
     const evidence = lines.at(-1)?.conditions?.flatMap((condition) => condition.evidence) ?? [];
 
@@ -65,7 +63,6 @@ describe('rehearse', () => {
       expect(evidence).toContainEqual(expect.stringContaining(`the running command line has ${argument}`));
   });
 
-  // @proves S1-26 S1-27
   it('the volumes are mounted under their names, the one of a fixed size with that size', () => {
     const [node] = lines.at(-1)?.observation?.nodes ?? [];
 

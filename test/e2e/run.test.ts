@@ -180,7 +180,6 @@ describe.runIf(canMakeTerminal())('a run of one control plane', () => {
     expect(result.stderr).toContain('the plan is out of date');
   });
 
-  // @proves F2-19
   it('exit code 0: gone on with on a terminal, the view says what is waited for and for how long, and it ends well', () => {
     const command = `stty cols 100 rows 30; exec ${process.execPath} ${PROGRAM} apply --yes --world ${simulator.world}`;
     const result = spawnSync('script', ['--quiet', '--return', '--echo', 'never', '--command', command, '/dev/null'], {

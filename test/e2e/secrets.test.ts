@@ -44,7 +44,6 @@ describe('secrets of a run', () => {
     sandbox.remove();
   });
 
-  // @proves S0-35 S3-11
   it('a run for one node leaves the other alone; the bundle is written encrypted for whom .sops.yaml names, and nothing of it is left beside it', async () => {
     await simulator.rule({
       machine: 'cp-1',
@@ -111,7 +110,6 @@ describe('secrets of a run', () => {
     expect(plan.stdout).not.toContain('hunter');
   });
 
-  // @proves F1-17
   it('a lost bundle is read back from a control plane that runs, encrypted; of a worker it is said what it cannot give', async () => {
     const world = ['--world', simulator.world];
 
@@ -131,7 +129,6 @@ describe('secrets of a run', () => {
     expect(existsSync(sandbox.path('half.sops.yaml'))).toBe(false);
   });
 
-  // @proves S1-54
   it('no output, no event, no journal, no plan and no file holds a secret of the bundle, in any form', async () => {
     const opened = await sandbox.run(['secrets', 'decrypt', 'secrets.sops.yaml', '--to', 'opened.yaml'], key);
     expect(opened.code, opened.stderr).toBe(0);

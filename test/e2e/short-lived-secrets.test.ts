@@ -14,7 +14,6 @@ const MINT = `echo >> minted\nprintf 'headscale-key-%034d' "$(wc -l < minted)"\n
 const features = (server: string): string =>
   `features: { tailscale: { authKey: { exec: [sh, mint.sh], ephemeral: true }, loginServer: "https://${server}.example" } }\n`;
 
-// @proves F2-5
 describe.skipIf(!canRun)('a key that is minted for one use', () => {
   let network: PrivateNetwork;
   let sandbox: Sandbox;

@@ -30,7 +30,6 @@ const VM = `${FILE.split('nodes:')[0]}nodes:
   w-1: { role: worker, platform: nocloud, address: 10.0.4.111, mac: "00:23:24:00:00:02", install: { disk: { type: virtio } }, proxmox: { disk: 32GB } }
 `;
 
-// @proves F0-19
 it('check says how large an image the disk of a worker has room for', async () => {
   const sandbox = new Sandbox();
   writeFileSync(sandbox.path('cluster.yaml'), VM);
@@ -64,7 +63,6 @@ describe('one node with a volume for pods', () => {
 
   const status = (): Promise<CliResult> => sandbox.run(['status', '--evidence', '--world', simulator.world]);
 
-  // @proves F0-22 F3-17
   it('a disk that images fill and firmware that is missing are told with what helps', async () => {
     const line = 'r8169 0000:02:00.0: Direct firmware load for rtl_nic/rtl8125b-2.fw failed with error -2';
     await simulator.command({ machine: 'cp-1', fault: { kind: 'kernel-log', line } });
@@ -92,7 +90,6 @@ describe('one node with a volume for pods', () => {
     expect(readFileSync(sandbox.path('taken', 'values.yaml'), 'utf8')).toBe('mine: true\n');
   });
 
-  // @proves S1-35 S1-36
   it.skipIf(!hasKubectl)(
     'what export writes is taken by kubectl, and status then sees the provisioner use the volume',
     async () => {

@@ -76,7 +76,6 @@ describe('a running cluster whose file changes', () => {
     );
   }
 
-  // @proves S1-6 S0-64 S1-18 S2-59 S3-19 S3-28
   it('the plan ends with 2 and shows an upgrade of each node, with the extension that it gains', async () => {
     write({ extensions: ['iscsi-tools', 'util-linux-tools'] });
 
@@ -100,7 +99,6 @@ describe('a running cluster whose file changes', () => {
     expect(diff.stdout.match(/needs an upgrade/g)).toHaveLength(3);
   });
 
-  // @proves S1-6 S1-21
   it('apply brings every node to the new schematic, and etcd keeps its majority', async () => {
     const before = await running();
 
@@ -123,7 +121,6 @@ describe('a running cluster whose file changes', () => {
     expect(diff.code).toBe(0);
   });
 
-  // @proves S2-10
   it('killed while a node upgrades to another patch release, and started again, it ends the same', async () => {
     write({ talos: 'v1.13.9', extensions: ['iscsi-tools', 'util-linux-tools'] });
     await simulator.rule({ machine: 'cp-2', method: 'Upgrade', nth: 1, fault: { kind: 'reply-held' } });

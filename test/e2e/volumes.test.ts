@@ -56,7 +56,6 @@ describe('volumes of one node, one after another', () => {
     return (await start('status', '--verbose').ended).stdout.replaceAll(/ +/g, ' ');
   }
 
-  // @proves F0-1 F3-19
   it('an install disk that is not there, and one that may be two, are errors before anything is written', async () => {
     const applyWith = (name: string, disk: string): Promise<CliResult> => {
       writeFileSync(sandbox.path(name), file(DATA).replace('{ serial: S6Z1 }', disk));
@@ -74,7 +73,6 @@ describe('volumes of one node, one after another', () => {
     expect(calls['cp-1 ApplyConfiguration']).toBeUndefined();
   });
 
-  // @proves F1-29
   it('an install over Ceph is refused until the disk is named', async () => {
     const refused = await apply();
     const done = await apply('--confirm', 'cp-1/sda');
@@ -88,7 +86,6 @@ describe('volumes of one node, one after another', () => {
     expect(await status()).toContain('cp-1 u-data ready 40.0 GB (37.3 GiB) /dev/nvme1n1p1 /var/mnt/data');
   });
 
-  // @proves F1-24 S1-31
   it('a volume that is added is planned as live, on a disk that is named, and made without a reboot', async () => {
     spec(`${DATA}\n      more: { size: 2GB, disk: nvme }`);
     const booted = await bootsOf(simulator);
@@ -108,7 +105,6 @@ describe('volumes of one node, one after another', () => {
     expect(await bootsOf(simulator)).toBe(booted);
   });
 
-  // @proves S1-32
   it('a smaller one is refused, then killed while its partition is dropped, and finished by running it again', async () => {
     spec(`      data: { size: 20GB, disk: nvme }\n      more: { size: 2GB, disk: nvme }`);
     const refused = await apply();
@@ -132,7 +128,6 @@ describe('volumes of one node, one after another', () => {
     expect([plan.code, plan.stdout]).toEqual([0, expect.stringContaining('Nothing to do')]);
   });
 
-  // @proves S1-28
   it('a volume that would find no room costs nothing: the one that is there stays, and a new one is not begun', async () => {
     spec(`      data: { size: 42GB, disk: nvme }\n      more: { size: 2GB, disk: nvme }`);
     await write('data');
@@ -161,7 +156,6 @@ describe('volumes of one node, one after another', () => {
     expect((await start('plan').ended).stdout).toContain('Nothing to do');
   });
 
-  // @proves S1-33
   it('one volume is wiped by its name: killed in the middle and asked for again it is new and empty, and the other stays', async () => {
     await write('data');
     await write('more');
@@ -196,7 +190,6 @@ describe('volumes of one node, one after another', () => {
     expect(await bootsOf(simulator)).toBe(booted);
   });
 
-  // @proves S1-33
   it('a volume that Talos does not let go of is left as it is, with what is on it', async () => {
     await write('data');
     const message = 'block device "nvme1n1p1" is mounted or in use';

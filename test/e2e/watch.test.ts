@@ -4,7 +4,6 @@ import { expect, onTestFinished, test } from 'vitest';
 import { QUICK_MACHINES, Sandbox } from '../support/cli.ts';
 import { fileOf } from '../support/cluster-shape.ts';
 
-// @proves F3-2
 test('the service needs only the file and its secrets, and SIGTERM ends it with exit code 0', async () => {
   const box = new Sandbox();
   writeFileSync(box.path('cluster.yaml'), fileOf({ controlPlanes: 1 }));

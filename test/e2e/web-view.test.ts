@@ -130,7 +130,6 @@ describe.skipIf(isSkipped)('the web view in Chromium', () => {
     await inspect('plan-new');
   });
 
-  // @proves F3-2
   test('the page follows the run of another process to its end, with no account and no other service', async () => {
     await go('clusters/home/runs');
     await see('The journal has no run');

@@ -151,7 +151,6 @@ describe.skipIf(weed === undefined)('backups with real programs', () => {
     },
   );
 
-  // @proves S2-66
   test.skipIf(etcd === undefined)(
     'a rehearsal starts the etcd on the PATH, and fails with its words where that does not start',
     async () => {

@@ -104,12 +104,10 @@ for (const program of BALANCERS)
       return seen === undefined ? ['nothing to say'] : balancerProblems(seen);
     };
 
-    // @proves F1-4
     test('all control planes behind it are no problem', async () => {
       expect(await problemsWith(PLANES.map(({ address }) => address))).toEqual([]);
     });
 
-    // @proves F1-4
     test('a control plane that it never reaches and a backend that is none are named', async () => {
       expect(await problemsWith(['10.0.4.101', '10.0.4.102', WORKER])).toEqual([
         'it never reaches cp-3, which does answer',

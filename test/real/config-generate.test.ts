@@ -136,11 +136,9 @@ describe.each([
     if (asked.status === 0) expect(made(ours, answered.stdout)).toEqual(made(theirs, asked.stdout));
   }
 
-  // @proves S4-4
   test.skipIf(talosctl === undefined).each(CALLS.map((options) => [options.join(' '), options] as const))(
     'gen config %s',
     (_, options) => compare('https://10.0.4.100:6443', options),
   );
-  // @proves S4-5
   test.skipIf(talosctl === undefined).each(ENDPOINTS)('gen config for %s', (endpoint) => compare(endpoint, []));
 });

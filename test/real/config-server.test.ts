@@ -120,7 +120,6 @@ describe.skipIf(program === undefined || !canMount)('Talos’ own client and the
     return { code, ended };
   }
 
-  // @proves S4-14
   it('an armed machine trusts the server by talos.config.early and gets the very config of its node', async () => {
     await server.arm('w-1', 60_000);
 
@@ -131,7 +130,6 @@ describe.skipIf(program === undefined || !canMount)('Talos’ own client and the
     expect(events.map(({ kind }) => kind)).toEqual(['armed', 'approved', 'sending', 'served']);
   });
 
-  // @proves S4-14
   it('a control plane waits until the code on its console was typed in', async () => {
     const machine = boot(macOf(101));
 
@@ -141,7 +139,6 @@ describe.skipIf(program === undefined || !canMount)('Talos’ own client and the
     expect(config, log).toBe(configs.get('cp-1')?.config);
   });
 
-  // @proves S4-14
   it('a machine that is sent to maintenance takes a document without any secret, and is not complete', async () => {
     const machine = boot('02:00:00:00:00:99');
 
@@ -153,7 +150,6 @@ describe.skipIf(program === undefined || !canMount)('Talos’ own client and the
     expect(config).toMatch(/^apiVersion: v1alpha1\nkind: TrustedRootsConfig\n/);
   });
 
-  // @proves S4-14
   it('a token that is spent ends in an error with which Talos begins again, instead of three hours of trying', async () => {
     await server.arm('w-2', 60_000);
     intrude = async (bearer) => {

@@ -202,7 +202,6 @@ describe.skipIf(program === undefined || reason !== undefined)('machines with fi
     );
   }
 
-  // @proves S4-3 S4-14 S4-30 S4-75
   it('an armed machine has its config at the first start and after a restart, not once it is installed, and another one never', async () => {
     const first = await startAll(MACHINES);
     const consoles = await Promise.all(first.map((machine) => machine.end()));

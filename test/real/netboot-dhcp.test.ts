@@ -71,7 +71,6 @@ describe.each(SERVERS)('$program reads $file', ({ program, file, around, test })
     return spawnSync(program, test(path), { encoding: 'utf8' }).status;
   }
 
-  // @proves S0-38 S0-40
   it.skipIf(!isHere)('as it is written, and would not if a word in it were wrong', async () => {
     const content = around(await contentOf(file));
 

@@ -96,13 +96,11 @@ describe.skipIf(reason !== undefined)('ichor serve netboot', () => {
     });
   }
 
-  // @proves S4-75
   it('firmware with Secure Boot refuses what nobody signed', async () => {
     // The file says nothing of Secure Boot for this one: it is given iPXE.
     await start({ firmware: 'secure', mac: '00:23:24:00:00:01', until: 'Access Denied' });
   });
 
-  // @proves S4-38
   it('an installed node boots its disk, also where the firmware asks the network first', async () => {
     const disk = sandbox.path('disk.img');
     writeFileSync(disk, bootSector('STARTED FROM THE DISK'));
@@ -117,7 +115,6 @@ describe.skipIf(reason !== undefined)('ichor serve netboot', () => {
     expect(server.output()).toContain('w-1 (UEFI) asks what to boot: its disk: w-1 is installed');
   });
 
-  // @proves F4-10
   it('a stick with stock iPXE and the exported files leads BIOS, UEFI and ARM64 to the server', async () => {
     const exported = await sandbox.run(['export', 'netboot', '--to', 'out', '--server', 'http://10.0.4.2:8080']);
     expect(exported.code, exported.stderr).toBe(0);
@@ -137,7 +134,6 @@ describe.skipIf(reason !== undefined)('ichor serve netboot', () => {
       );
   });
 
-  // @proves S4-36
   it('a machine that is not in the file waits, is listed, and goes on once it is written into it', async () => {
     const mac = '00:23:24:00:00:99';
     const started = start({ firmware: 'bios', mac, serial: 'SN-99', until: 'STARTED WITH' });

@@ -112,7 +112,6 @@ describe.skipIf(reason !== undefined)('ichor serve netboot --arm', () => {
     expect(ask('/config', '-H', `Authorization: Bearer ${token}`)).toContain('machine:');
   }
 
-  // @proves S4-37
   it('a node without a fixed address is seen to be installed where Talos has another one than iPXE had', async () => {
     const { machines } = await simulator.inspect();
     const [address = ''] = machines.find(({ name }) => name === 'w-2')?.addresses ?? [];
@@ -125,7 +124,6 @@ describe.skipIf(reason !== undefined)('ichor serve netboot --arm', () => {
     await server.waitFor('w-2: is installed; its config is no longer served');
   });
 
-  // @proves S4-38
   it('a node that was seen to run from its disk is told to boot that', async () => {
     await server.waitFor('w-1: is installed and running');
 

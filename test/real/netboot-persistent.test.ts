@@ -64,7 +64,6 @@ describe.skipIf(reason !== undefined)('a node that boots from the network at eve
   const hasGiven = (scripts: number): Promise<void> => server.waitFor('"kind":"script"', scripts);
   const runs = async (): Promise<string | undefined> => (await world.simulator.inspect()).machines[0]?.talos;
 
-  // @proves S4-59
   it('it runs from the network what was installed, with the config of its disk', async () => {
     await apply('apply');
     await server.waitFor('"stage":"installed"');
@@ -77,7 +76,6 @@ describe.skipIf(reason !== undefined)('a node that boots from the network at eve
     expect(await runs()).toBe(OLD);
   });
 
-  // @proves S4-59 S4-58
   it('it gets the new version when an upgrade has written that, and not when the file names it', async () => {
     writeFileSync(world.sandbox.path('cluster.yaml'), spec(NEW));
     await server.waitFor('from the new version');
@@ -90,7 +88,6 @@ describe.skipIf(reason !== undefined)('a node that boots from the network at eve
     expect(await runs()).toBe(NEW);
   });
 
-  // @proves S4-59
   it('it gets the version before after a rollback', async () => {
     await apply('rollback', 'cp-1', '--confirm', 'cp-1');
 

@@ -82,7 +82,6 @@ describe.skipIf(reason !== undefined)('power on', () => {
     return lines.filter((line) => line.includes(`"kind":"${kind}"`) && line.includes(`"node":"${node}"`));
   }
 
-  // @proves S4-14
   it('an armed machine fetches its config, again after a restart before it is installed, and no other host does', async () => {
     await server.waitFor('"kind":"served"');
     const [served = ''] = events('served', 'w-1');
@@ -95,7 +94,6 @@ describe.skipIf(reason !== undefined)('power on', () => {
     expect(events('served', 'w-1')).toHaveLength(2);
   });
 
-  // @proves S4-1 S4-3
   it('three control planes boot from the network, are configured, and form a cluster', async () => {
     const { code, stderr } = await sandbox.run(['apply', '--yes', '--world', simulator.world]);
 
@@ -111,7 +109,6 @@ describe.skipIf(reason !== undefined)('power on', () => {
     ]);
   });
 
-  // @proves S4-38 S2-13
   it('from then on they boot from their disks, and the config is given to nobody any more', async () => {
     await server.waitFor('"kind":"installed","node":"w-1"');
     const [served = ''] = events('served', 'w-1');

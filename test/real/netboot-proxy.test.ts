@@ -161,7 +161,6 @@ describe.skipIf(reason !== undefined)(
       rmSync(folder, { recursive: true, force: true });
     });
 
-    // @proves S0-40 S4-32
     it('iPXE of a known machine is led to its script, with the server’s address, and given no address', async () => {
       const answer = await ask({ mac: KNOWN, arch: 0, isIpxe: true });
 
@@ -169,7 +168,6 @@ describe.skipIf(reason !== undefined)(
       expect(answer?.file || answer?.options.get(67)?.toString()).toBe('http://10.0.4.2:8080/ipxe/boot.ipxe');
     });
 
-    // @proves S0-40
     it.each([
       ['BIOS', 0, 'undionly.kpxe'],
       ['UEFI', 7, 'snponly.efi'],
@@ -188,7 +186,6 @@ describe.skipIf(reason !== undefined)(
       },
     );
 
-    // @proves S0-40
     it('a machine that the file does not name is not answered', async () => {
       expect(await ask({ mac: '00:00:5e:00:53:99', arch: 7 })).toBeUndefined();
       expect(await ask({ mac: '00:00:5e:00:53:99', arch: 0, isIpxe: true })).toBeUndefined();

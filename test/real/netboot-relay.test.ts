@@ -70,14 +70,12 @@ describe.skipIf(reason !== undefined)('ichor serve netboot behind a DHCP relay',
     return running.output();
   }
 
-  // @proves S4-3
   it('boots a machine that has its address from another DHCP server', async () => {
     const said = await bootFar([], 'Addresses come from the DHCP server 10.0.4.1');
 
     expect(said).toContain('far-1: starts Talos in memory');
   });
 
-  // @proves S2-42
   it('gives a machine the address that the file has for it, in the network of its relay', async () => {
     lan.stopDhcp();
     const addresses = '10.0.4.50-10.0.4.99,10.0.9.50-10.0.9.99/24';

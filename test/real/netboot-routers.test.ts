@@ -80,7 +80,6 @@ describe.skipIf(reason !== undefined)('beside a router', () => {
     sandbox.remove();
   });
 
-  // @proves S4-24
   it('that answers after 5 s, no second DHCP server starts, and the doctor finds all well', async () => {
     await setUp(['--dhcp-reply-delay=5']);
 
@@ -101,7 +100,6 @@ describe.skipIf(reason !== undefined)('beside a router', () => {
     expect(doctor.stdout).toContain('5 files were fetched');
   });
 
-  // @proves S4-51
   it('that names another server to BIOS alone, the doctor names the setting, and a file that is not served as it is', async () => {
     await setUp(['--dhcp-match=set:bios,option:client-arch,0', '--dhcp-boot=tag:bios,pxelinux.0,,10.0.4.9']);
     const running = await serve();
@@ -116,7 +114,6 @@ describe.skipIf(reason !== undefined)('beside a router', () => {
     expect(stdout).toContain('✗ cluster.yaml was not reloaded');
   });
 
-  // @proves F4-9
   it('that names undionly.kpxe, BIOS boots from a card that the file does not list, also through a restart of the server', async () => {
     await setUp(['--dhcp-boot=undionly.kpxe,,10.0.4.2']);
     const first = await serve();
@@ -133,7 +130,6 @@ describe.skipIf(reason !== undefined)('beside a router', () => {
     expect(second.output()).toContain('cp-1: starts Talos in memory');
   });
 
-  // @proves S4-31
   it('that names exported scripts, BIOS finds its own by another card, and goes on at a second server when theirs dies', async () => {
     await setUp(['--dhcp-boot=http://10.0.4.2:9090/ipxe/boot.ipxe']);
     // Without --download the kernel is missing there.

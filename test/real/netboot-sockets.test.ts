@@ -56,7 +56,6 @@ describe.skipIf(reason !== undefined)('a boot server whose ports systemd opens',
     await world?.close();
   });
 
-  // @proves S4-2
   it('boots a machine although it may open no low port itself', async () => {
     await server.waitFor('"kind":"listening"');
     await world.powerCycle('cp-1');

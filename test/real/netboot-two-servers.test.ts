@@ -68,7 +68,6 @@ describe.skipIf(reason !== undefined)('two boot servers with the same file', () 
       .split('\n')
       .filter((line) => line.startsWith('{') && line.includes(`"kind":"${kind}"`));
 
-  // @proves S4-14
   it('when one dies in the middle of a boot the other one installs the machine, and nobody else gets the config', async () => {
     const pair = [...servers.values()];
     const first = await Promise.race(

@@ -28,7 +28,6 @@ nodes:
     power: { shelly: { address: 10.0.9.5, acRestore: true }, netboot: true }
 `;
 
-// @proves S0-29
 it.skipIf(reason !== undefined)(
   'a dead node gets the wiping boot once and joins again, by `power boot --wipe` and `apply`, and by `rebuild --node`',
   async () => {

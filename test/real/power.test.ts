@@ -173,7 +173,6 @@ describe.skipIf(!hasIpmi)('ipmi_sim', () => {
     await expect(nextBoot.override({ source: 'usb' }, CALL)).rejects.toThrow('bootdev floppy');
   });
 
-  // @proves F1-46
   it('`ichor power status` tells a BMC that does not answer from a wrong password', async () => {
     const { code, stderr } = await status(`ipmi: { address: "127.0.0.1:${await freePort()}", ${LOGIN} }`);
 
@@ -273,7 +272,6 @@ describe.skipIf(sushy === undefined)('sushy-emulator', () => {
     expect([code, stderr]).toEqual([expected, expect.stringContaining(why)]);
   });
 
-  // @proves S0-51
   it('`ichor power status` shows the console, and refuses a BMC with another UUID than the file', async () => {
     const keys = `redfish: { ${address}, ca: bmc.pem }`;
 

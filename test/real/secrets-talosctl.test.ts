@@ -105,7 +105,6 @@ describe.each(['talosctl-1.13.9', 'talosctl-1.14.1'])('%s', (name) => {
     expect({ ...ours.certs, os: undefined }).toEqual({ ...theirs.certs, os: undefined });
   });
 
-  // @proves F4-12
   test.skipIf(talosctl === undefined)(
     'reads a talosconfig that was issued offline and merged into its own',
     async () => {

@@ -136,7 +136,6 @@ async function describeOn(cluster: StoreCluster): Promise<void> {
     }
     const env = { ICHOR_WORLD: 'world.json', ICHOR_WORLD_STORE: pod.store, ICHOR_STORE_KUBECONFIG: cluster.kubeconfig };
 
-    // @proves S4-47
     test('`apply` is refused while a pod changes the cluster', async () => {
       const here = await folder();
       const inPod = silentContext(here.path(), { ...pod.env, ICHOR_WORLD_STORE: pod.store }).context;
@@ -157,7 +156,6 @@ async function describeOn(cluster: StoreCluster): Promise<void> {
     });
   });
 
-  // @proves S4-72
   test.skipIf(noLan !== undefined)(
     'two boot servers without common files give a wiping boot and a config once, and neither while the store is away',
     async () => {

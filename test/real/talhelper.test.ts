@@ -19,7 +19,6 @@ const folder = mkdtempSync(join(tmpdir(), 'ichor-talhelper-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 describe.skipIf(talhelper === undefined)(`talhelper 3.1.16 (${howToBuild('talhelper-3.1.16')})`, () => {
-  // @proves S3-3
   it.each(projectNames())('makes of %s what the import holds itself against', async (name) => {
     const out = join(folder, name);
     await run(talhelper ?? '', ['genconfig', '--offline-mode', '--no-gitignore', '-s', BUNDLE_FILE, '-o', out], {

@@ -231,7 +231,6 @@ function suite(talosctl: string, talos: string): void {
     expect(text).toContain('waiting for all k8s nodes to report schedulable: OK');
   });
 
-  // @proves S4-61
   it('upgrades Kubernetes in the order in which Ichor plans it, from the lowest version that runs', async () => {
     const text = await ask('-n', '10.0.4.101', 'upgrade-k8s', '--to', '1.36.4', '--dry-run');
 

@@ -4,8 +4,6 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 
 const FOLDERS = ['src', 'tools', 'bench'];
-/** Explains how requirements are named. */
-const ABOUT_CODES = 'tools/requirements.ts';
 
 const sources = FOLDERS.flatMap((folder) =>
   readdirSync(folder, { recursive: true, encoding: 'utf8' })
@@ -13,17 +11,13 @@ const sources = FOLDERS.flatMap((folder) =>
     .map((name) => join(folder, name)),
 );
 
-function linesWith(isWrong: (line: string, file: string) => boolean): readonly string[] {
+function linesWith(isWrong: (line: string) => boolean): readonly string[] {
   return sources.flatMap((file) =>
     readFileSync(file, 'utf8')
       .split('\n')
-      .flatMap((line, index) => (isWrong(line, file) ? [`${file}:${index + 1}: ${line.trim()}`] : [])),
+      .flatMap((line, index) => (isWrong(line) ? [`${file}:${index + 1}: ${line.trim()}`] : [])),
   );
 }
-
-test('no source file names a requirement by its code: codes belong to tests', () => {
-  expect(linesWith((line, file) => file !== ABOUT_CODES && /\b[SF][0-4]-\d+\b/.test(line))).toEqual([]);
-});
 
 /** Standards are cited by name and number: RFC 9110 §13, PXE 2.1 §2.2. */
 test('no source file cites a section or a note that is not in the repository', () => {

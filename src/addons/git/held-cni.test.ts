@@ -28,7 +28,6 @@ spec:
 `;
 const CHART = { chart: 'cilium', repository: 'https://helm.cilium.io', release: 'cilium', namespace: 'kube-system' };
 
-// @proves F3-15
 test('version, repository, release and values are read from a Flux HelmRelease', async () => {
   const files = { 'apps/repo.yaml': HELM_REPOSITORY, 'apps/cilium.yaml': release('cluster: { name: home }') };
   expect(await found(files)).toMatchObject({
@@ -38,7 +37,6 @@ test('version, repository, release and values are read from a Flux HelmRelease',
   });
 });
 
-// @proves F3-15
 test('a chart from an OCIRepository is found, with values from a generated ConfigMap and Flux variables substituted', async () => {
   const files = {
     'apps/cilium/kustomization.yaml':
@@ -78,7 +76,6 @@ spec: { path: ./apps, postBuild: { substitute: { CLUSTER: home } } }
   });
 });
 
-// @proves F3-15
 test('the values of an Argo CD Application are merged in order of precedence', async () => {
   const application = `
 apiVersion: argoproj.io/v1alpha1
@@ -104,7 +101,6 @@ spec:
   });
 });
 
-// @proves F3-15
 test('the CNI is found in the helmCharts of a kustomization', async () => {
   const files = {
     'net/kustomization.yaml': `
@@ -146,7 +142,6 @@ const application = (name: string, path: string): string => `
       helm: { valueFiles: [values.yaml, home.yaml], valuesObject: { cilium: { d: object } } }
 `;
 
-// @proves F3-15
 test.each([
   [
     'an Application',
@@ -175,7 +170,6 @@ spec:
   expect(await found({ ...OUTER, 'apps/cilium.yaml': text })).toMatchObject(FROM_OUTER);
 });
 
-// @proves F3-15
 test('a CNI that its wrapper chart disables is ignored, and a wrapper that nothing installs is reported', async () => {
   const text = `apiVersion: argoproj.io/v1alpha1\nkind: Application${application('cilium', 'infra/cilium').replaceAll('\n  ', '\n')}`;
   const off = { 'infra/cilium/values.yaml': 'cilium: { enabled: false }\n' };

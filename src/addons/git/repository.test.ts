@@ -36,7 +36,6 @@ writeFileSync(join(folder, 'ops/apps/cilium.yaml'), 'version: 3\n');
 const repo = `file://${folder}/ops`;
 const signal = new AbortController().signal;
 
-// @proves F3-15
 test('git fetches the committed content of a branch, a tag and the default branch', async () => {
   const read = async (revision: string): Promise<string | undefined> =>
     (await fetchRepository({ repo, revision, env }, signal)).get('apps/cilium.yaml');

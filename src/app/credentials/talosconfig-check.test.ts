@@ -33,7 +33,6 @@ async function rulesFor(endpoints: readonly string[], options: { secrets?: typeo
   });
 }
 
-// @proves S0-53
 describe('the talosconfig check', () => {
   test('accepts endpoints that list all control planes, with or without a port', async () => {
     expect(await rulesFor(PLANES)).toEqual([]);
@@ -50,14 +49,12 @@ describe('the talosconfig check', () => {
     ]);
   });
 
-  // @proves F0-10
   test("reports an error for a context with the same name but another cluster's certificates", async () => {
     expect(await rulesFor(PLANES, { secrets: other })).toMatchObject([
       { severity: 'error', rule: 'talosconfig-other-cluster' },
     ]);
   });
 
-  // @proves F4-12
   test('warns about a certificate that expires soon', async () => {
     expect(await rulesFor(PLANES, { ttlMs: 20 * 24 * 3_600_000 })).toMatchObject([
       { rule: 'talosconfig-expires', message: expect.stringContaining('expires on 2026-08-21') },

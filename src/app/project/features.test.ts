@@ -23,7 +23,6 @@ function contextWith(env: Readonly<Record<string, string>>): IchorContext {
   };
 }
 
-// @proves F2-5
 test('only commands that send or write a config fetch a short-lived secret', async () => {
   const cluster = await loadSound(SOUND + MINTED);
   const value = '0123456789abcdef-minted';

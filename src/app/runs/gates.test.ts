@@ -28,7 +28,6 @@ function ask(...gates: readonly Gate[]): Promise<string | undefined> {
 
 const node = (script: string): readonly string[] => [process.execPath, '-e', script];
 
-// @proves F1-34
 test('HTTP and command gates decide whether a node may go down', async () => {
   const well = { name: 'kafka', http: `${base}/well` };
   const passes = { name: 'smoke', command: node('process.exit(process.env.ICHOR_NODE === "w-1" ? 0 : 1)') };

@@ -10,7 +10,6 @@ test('the catalogue has the same number of extensions as each Talos release', ()
   ]);
 });
 
-// @proves S1-4
 test('every extension is found by its exact name, with and without siderolabs/', () => {
   for (const extension of EXTENSIONS) {
     expect(findExtension(extension.name, 'v1.14.1')).toEqual({ kind: 'exact', extension });
@@ -25,7 +24,6 @@ test('every extension has a purpose and a source link', () => {
   }
 });
 
-// @proves S0-6
 test('a partial name never selects an extension', () => {
   fc.assert(
     fc.property(fc.constantFrom(...EXTENSIONS), fc.nat({ max: 30 }), fc.nat({ max: 30 }), ({ name }, start, length) => {
@@ -36,7 +34,6 @@ test('a partial name never selects an extension', () => {
   );
 });
 
-// @proves S0-9
 test('the old name amdgpu-firmware maps to amdgpu, with a notice', () => {
   const lookup = findExtension('siderolabs/amdgpu-firmware', 'v1.13.9');
 
@@ -44,7 +41,6 @@ test('the old name amdgpu-firmware maps to amdgpu, with a notice', () => {
   expect(describeLookup(lookup, 'v1.13.9')).toMatch(/amdgpu-firmware is now amdgpu; the schematic id depends/);
 });
 
-// @proves S0-10
 test('nvidia is not an extension, and the real names are suggested', () => {
   const lookup = findExtension('siderolabs/nvidia', 'v1.13.9');
 
@@ -64,14 +60,12 @@ function rules(use: Partial<Parameters<typeof lintExtensions>[0]>): readonly str
   return lintExtensions({ extensions: [], ...METAL, ...use }).map(({ severity, rule }) => `${severity} ${rule}`);
 }
 
-// @proves S0-3
 test('qemu-guest-agent on bare metal is flagged, on a Proxmox VM it is not', () => {
   expect(rules({ extensions: ['qemu-guest-agent'] })).toEqual(['warning extension-wrong-platform']);
   expect(rules({ extensions: ['qemu-guest-agent'], platform: 'nocloud' })).toEqual([]);
   expect(rules({ extensions: ['qemu-guest-agent'], isVirtual: true })).toEqual([]);
 });
 
-// @proves S3-15
 test('the NVIDIA modules and toolkit must both be present and come from the same branch', () => {
   const [open, toolkit] = ['nvidia-open-gpu-kernel-modules-production', 'nvidia-container-toolkit-production'];
   expect(rules({ extensions: [open, toolkit] })).toEqual([]);
@@ -84,13 +78,11 @@ test('the NVIDIA modules and toolkit must both be present and come from the same
   ]);
 });
 
-// @proves S3-18
 test('Longhorn needs iscsi-tools and util-linux-tools', () => {
   expect(rules({ extensions: ['iscsi-tools'], addons: ['longhorn'] })).toEqual(['error extension-companion']);
   expect(rules({ extensions: ['iscsi-tools', 'util-linux-tools'], addons: ['longhorn'] })).toEqual([]);
 });
 
-// @proves F3-10
 test('nfs-utils with the NVIDIA toolkit is an error on versions where it breaks the node, and a warning on later versions', () => {
   const extensions = ['nfs-utils', 'nvidia-open-gpu-kernel-modules-lts', 'nvidia-container-toolkit-lts'];
   const conflicts = (use: Parameters<typeof rules>[0]): readonly string[] =>
@@ -100,7 +92,6 @@ test('nfs-utils with the NVIDIA toolkit is an error on versions where it breaks 
   expect(conflicts({ extensions: ['nfs-utils'], talos: 'v1.12.2' })).toEqual([]);
 });
 
-// @proves S2-6
 test('tailscale in the image without its ExtensionServiceConfig is an error, and the document without the extension a warning', () => {
   expect(rules({ extensions: ['tailscale'], serviceConfigs: [] })).toEqual(['error extension-not-configured']);
   expect(rules({ extensions: ['tailscale'], serviceConfigs: ['tailscale'] })).toEqual([]);

@@ -49,7 +49,6 @@ test('every extension of a feature is in the catalogue, and gets an ExtensionSer
   }
 });
 
-// @proves S1-1
 test('every feature has image, config or in-cluster content, plus probes, removal steps and a source link', () => {
   for (const definition of FEATURES) {
     const { image, config, inCluster, removal, source } = definition;
@@ -69,7 +68,6 @@ test('an unknown feature name gets a suggestion', () => {
 });
 
 describe('images', () => {
-  // @proves S3-14 S3-15
   test('the NVIDIA image has a driver and toolkit from the same branch, and four kernel modules', () => {
     expect(imageOf('nvidia')).toEqual({
       extensions: ['nvidia-open-gpu-kernel-modules-production', 'nvidia-container-toolkit-production'],
@@ -81,7 +79,6 @@ describe('images', () => {
     });
   });
 
-  // @proves S1-46 S1-47
   test('both kernel arguments for AMD GPU memory describe the same size', () => {
     expect(imageOf('amd-gpu', { gttGiB: 128 })).toEqual({
       extensions: ['amdgpu', 'amd-ucode'],
@@ -89,13 +86,11 @@ describe('images', () => {
     });
   });
 
-  // @proves S3-18
   test('Longhorn adds its two extensions', () => {
     expect(imageOf('longhorn').extensions).toEqual(['iscsi-tools', 'util-linux-tools']);
   });
 });
 
-// @proves S1-15
 describe('the Tailscale auth key', () => {
   const check = (value: string, options: FeatureUse['options'] = {}): string | undefined =>
     TAILSCALE.checkSecret?.('authKey', value, options)?.severity;
@@ -117,7 +112,6 @@ describe('the Tailscale auth key', () => {
     expect(JSON.stringify(TAILSCALE.checkSecret?.('authKey', value, options) ?? {})).not.toContain('abc');
   });
 
-  // @proves S1-16
   test('gets a reminder two weeks before it expires', () => {
     const on = (day: string): string | undefined =>
       TAILSCALE.remind?.({ expires: '2026-12-31' }, new Date(`${day}T00:00:00Z`))?.message;
@@ -155,7 +149,6 @@ describe('Kata with Firecracker', () => {
     expect(lint({ snapshotter: 'devmapper' }, { talos: 'v1.14.0' })).toEqual([expect.stringContaining('thin pool')]);
   });
 
-  // @proves S1-38
   test('the containerd config is withheld until its prerequisites exist on the node', () => {
     const awaited = (options: FeatureUse['options'], node: Partial<FeatureUse['node']> = {}): readonly string[] =>
       KATA_FIRECRACKER.gate?.(use(options, node))?.until.map(({ path }) => path) ?? [];
@@ -172,7 +165,6 @@ describe('Kata with Firecracker', () => {
     expect(awaited({ snapshotter: 'devmapper', pool: 'kata' }, { talos: 'v1.14.0' })).toContain('/dev/mapper/kata');
   });
 
-  // @proves S1-39
   test('the long-running container does not mount the volume of the scratch file', () => {
     const [made] = KATA_FIRECRACKER.files?.([use({ snapshotter: 'blockfile' })]) ?? [];
     const text = JSON.stringify(made?.document);
@@ -181,7 +173,6 @@ describe('Kata with Firecracker', () => {
     expect(text).toContain('"containers":[{"name":"hold","image":"registry.k8s.io/pause:3.10"}]');
   });
 
-  // @proves S1-40 S1-41 S1-42 S1-55
   test('the notes give the file locations and the known pitfalls', () => {
     const text = [...(KATA_FIRECRACKER.notes ?? []), ...(KATA_FIRECRACKER.notDone ?? [])].join('\n');
 
@@ -208,7 +199,6 @@ describe('local-path-provisioner', () => {
     return files?.find(({ name }) => name === 'values.yaml')?.document['nodePathMap'];
   };
 
-  // @proves S1-35
   test("uses the volume's folder as the default path if all nodes have it, and lists the nodes otherwise", () => {
     const paths = ['/var/mnt/local-path-provisioner'];
 

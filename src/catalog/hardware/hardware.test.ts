@@ -45,7 +45,6 @@ function names(inventory: Parameters<typeof suggestHardware>[0]): readonly strin
 
 const STRIX_HALO = { vendorId: '1002', productId: '1586', classId: '0380' };
 
-// @proves S0-8
 test("profiles are suggested from a machine's CPU, GPU and network card", () => {
   const realtek = { vendorId: '10ec', productId: '8125', classId: '0200' };
   expect(names({ cpuManufacturer: 'Advanced Micro Devices, Inc.', pci: [STRIX_HALO, realtek] })).toEqual([
@@ -63,7 +62,6 @@ test('a virtual machine gets its guest agent and no microcode', () => {
   expect(names({ cpuManufacturer: 'Intel', machineManufacturer: 'QEMU', pci: [] })).toEqual(['qemu']);
 });
 
-// @proves S0-11
 test('one AMD extension set serves the Ryzen 9 7940HS and the Ryzen AI Max+ 395', () => {
   const [phoenix] = suggestHardware({ pci: [{ vendorId: '1002', productId: '15bf', classId: '0300' }] });
   const [strix] = suggestHardware({ pci: [STRIX_HALO] });
@@ -71,7 +69,6 @@ test('one AMD extension set serves the Ryzen 9 7940HS and the Ryzen AI Max+ 395'
   expect(strix?.extensions).toEqual(phoenix?.extensions);
 });
 
-// @proves S0-12 S0-13
 test('the AMD NPU has no extension and points to in-cluster software, and ROCm is an add-on', () => {
   const npu = findHardware('amd-npu');
   expect(npu.kind === 'exact' && npu.profile.extensions).toEqual([]);
@@ -82,7 +79,6 @@ test('the AMD NPU has no extension and points to in-cluster software, and ROCm i
   expect(gpu.kind === 'exact' && gpu.profile.inCluster).toMatch(/ROCm/);
 });
 
-// @proves S3-14
 test('the NVIDIA profile lists its four kernel modules', () => {
   const nvidia = findHardware('nvidia-production');
   expect(nvidia.kind === 'exact' && nvidia.profile.modules?.map(({ name }) => name)).toEqual([
@@ -93,13 +89,11 @@ test('the NVIDIA profile lists its four kernel modules', () => {
   ]);
 });
 
-// @proves S1-46
 test('Strix Halo adds amdgpu and amd-ucode', () => {
   const strix = findHardware('amd-strix-halo');
   expect(strix.kind === 'exact' && strix.profile.extensions).toEqual(['amdgpu', 'amd-ucode']);
 });
 
-// @proves S3-14
 test('sysctls and modules for older Talos versions are omitted on newer versions', () => {
   const nvidia = HARDWARE.find(({ name }) => name === 'nvidia-production');
   const tenstorrent = HARDWARE.find(({ name }) => name === 'tenstorrent');

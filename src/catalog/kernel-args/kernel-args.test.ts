@@ -2,7 +2,6 @@ import { expect, test } from 'vitest';
 import { KERNEL_ARGUMENTS } from './data.ts';
 import { commandLine, findKernelArgument, lintKernelArgs } from './kernel-args.ts';
 
-// @proves S4-21
 test.each([
   'initrd=initramfs.xz',
   'init_on_alloc=1',
@@ -24,7 +23,6 @@ test('no argument is in the catalogue twice', () => {
   expect(new Set(KERNEL_ARGUMENTS.map(({ key }) => key)).size).toBe(KERNEL_ARGUMENTS.length);
 });
 
-// @proves S0-15
 test("-talos.halt_if_installed removes that argument from an ISO's command line", () => {
   const wants = { talos: 'v1.13.9', platform: 'metal', arch: 'amd64', medium: 'iso' } as const;
 
@@ -44,12 +42,10 @@ test('console is replaced as a whole, -key=value removes only that value', () =>
   expect(commandLine(wants)).not.toContain('init_on_alloc=1');
 });
 
-// @proves S4-22
 test.each(['-slab_nomerge', '-pti', '-pti=on'])('%s would stop the boot and is refused', (argument) => {
   expect(lintKernelArgs([argument], 'v1.13.9')).toMatchObject([{ severity: 'error', rule: 'kernel-arg-enforced' }]);
 });
 
-// @proves S4-22
 test('the required arguments are on every command line', () => {
   for (const talos of ['v1.9.6', 'v1.11.6', 'v1.12.11', 'v1.13.9', 'v1.14.1']) {
     const line = commandLine({ talos, platform: 'nocloud', arch: 'amd64', medium: 'pxe' });
@@ -57,7 +53,6 @@ test('the required arguments are on every command line', () => {
   }
 });
 
-// @proves S1-47
 test('gttsize and pages_limit must describe the same size', () => {
   expect(lintKernelArgs(['amdgpu.gttsize=131072', 'ttm.pages_limit=33554432'], 'v1.13.9')).toEqual([]);
   expect(lintKernelArgs(['amdgpu.gttsize=131072', 'ttm.pages_limit=31457280'], 'v1.13.9')).toMatchObject([

@@ -14,7 +14,6 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(folder, { recursive: true }));
 
-// @proves S4-19
 it('a machine is added to the file with its MAC, and an entry that would make the file invalid is refused', async () => {
   const refused = await runInProcess(['add', 'new-1', '--mac', MAC], folder);
   const before = readFileSync(join(folder, 'cluster.yaml'), 'utf8');
@@ -30,7 +29,6 @@ it('a machine is added to the file with its MAC, and an entry that would make th
   expect(again.stderr).toContain('already has a node new-1');
 });
 
-// @proves S4-19
 it('`ichor add` lists no new machines if none has contacted the boot server', async () => {
   const list = await runInProcess(['add'], folder);
 

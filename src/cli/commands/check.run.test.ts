@@ -83,57 +83,31 @@ patches:
   });
 
   it.each([
-    // @proves F0-8
     ['a VIP on a link without an address', /^warning link-without-address cp-1: .*enp9s0 .*VIP/],
-    // @proves F0-18
     ['an incomplete list of eviction limits', /^warning eviction-incomplete .*nodefs\.available/],
-    // @proves F1-5
     ['an endpoint that resolves only on a tailnet', /^warning endpoint-on-tailnet /],
-    // @proves F1-6
     ["a tailnet's name server listed first", /^warning magic-dns-first /],
-    // @proves F1-19
     ['etcd arguments that differ', /^warning etcd-args-differ .*"8589934592" on cp-2/],
-    // @proves F1-26
     ['a volume on a disk chosen by its name', /^notice volume-disk-by-name .*ichor discover/],
-    // @proves F1-40
     ['an MTU on a link that loses its DHCP', /^notice link-without-address cp-1: .*enp8s0 .*MTU/],
-    // @proves F2-6
     ['a route with host bits', /^error host-bits .*10\.0\.3\.0\/28/],
-    // @proves F2-7
     ['a CNI that replaces kube-proxy while KubePrism is off', /^warning kubeprism-off .*localhost:7445/],
-    // @proves F2-10
     ['a balloon above the memory', /^error vm-balloon w-5: .*`memory`/],
-    // @proves F2-17
     ['KubeSpan without discovery', /^error kubespan-without-discovery /],
-    // @proves F3-4
     ['a file without effect', /^warning file-without-effect /],
-    // @proves F3-11
     ['a link that is chosen by its name', /^notice link-pinned-by-name .*`mac`/],
-    // @proves S0-3
     ['the guest agent on metal', /^warning extension-wrong-platform w-1: qemu-guest-agent /],
-    // @proves S0-9
     ['the old name of an extension', /^notice extension-renamed w-1: amdgpu-firmware .*amdgpu/],
-    // @proves S0-6 S0-10
     ['a partial extension name', /^error extension-unknown w-1: nvidia .*nvidia-open-gpu-kernel-modules/],
-    // @proves S0-23
     ['an installer for another platform', /^warning platform-mismatch w-3: /],
-    // @proves S0-48
     ['a USB drive that every reboot goes through', /^warning boot-through-media w-2: /],
-    // @proves S1-2
     ['packages', /^error unknown-key .*`packages` .*iscsi-tools/],
-    // @proves S1-8
     ['extensions in the install section', /^warning install-extensions-ignored .*`image: \{extensions/],
-    // @proves S2-23
     ['network settings of Proxmox', /^error unknown-key .*`ipconfig0`.*metal.*nocloud/],
-    // @proves S3-15
     ['two NVIDIA driver branches', /^error nvidia-branch w-4: /],
-    // @proves S4-8
     ['a link that most likely does not exist', /^warning link-name-unlikely w-1: .*eth0 /],
-    // @proves S4-12
     ['a second host name', /^error hostname-in-patch /],
-    // @proves S4-74
     ['a machine config over HTTP', /^warning config-over-http w-2: .*`ichor serve config`/],
-    // @proves S4-78
     ['kernel arguments in the install section', /^error kernel-args-ignored .*`image: \{kernelArgs/],
   ])('%s', (_what, expected) => {
     expect(findings).toContainEqual(expect.stringMatching(expected));
@@ -176,39 +150,24 @@ ${[
 `);
   });
 
-  // @proves F4-6
   it.each([
-    // @proves F3-3
     ['an installer of another version', /^error installer-tag-differs w-4: .*v1\.12\.1/],
-    // @proves F3-9
     ['a Talos release with a serious fault', /^warning talos-known-bad .*v1\.12\.2.*v1\.13\.0/],
-    // @proves F3-10
     ['extensions that conflict', /^error extension-conflict w-3: nfs-utils .*nvidia/],
     [
       'a node network that contains the service range',
       /^warning ranges-overlap .*`w-5` 10\.0\.0\.0\/9 .*10\.96\.0\.0\/12/,
     ],
-    // @proves F4-7
     ['an attempt to delete a label with an exclamation mark', /^error argument-refused w-6: .*\{\$patch: delete\}/],
-    // @proves S1-9
     ['an extension without its service config', /^error extension-not-configured w-3: tailscale /],
-    // @proves S1-47
     ['two sizes of GPU memory', /^warning gtt-sizes-differ w-3: .*128 GiB .*120 GiB/],
-    // @proves S2-7
     ['a guest agent that the image does not have', /^warning guest-agent w-2: /],
-    // @proves S2-7
     ['a guest agent without its device', /^error guest-agent w-7: /],
-    // @proves S2-18
     ['a plaintext token', /^error secret-as-text w-2: /],
-    // @proves S4-5
     ['an endpoint without a port', /^warning endpoint-without-port .*https:\/\/10\.0\.4\.99:6443/],
-    // @proves S4-7
     ['an endpoint where nothing answers', /^warning endpoint-host-unknown .*`network\.vip: 10\.0\.4\.99`/],
-    // @proves S4-11
     ['DHCP beside a static address', /^warning static-beside-dhcp w-1: /],
-    // @proves S4-22
     ['the removal of a kernel argument that Talos needs to boot', /^error kernel-arg-enforced w-3: -pti/],
-    // @proves S4-55
     ['an install disk by its label', /^notice install-disk-by-label cp-1: .*TALOS_INSTALL/],
   ])('%s', (_what, expected) => {
     expect(findings).toContainEqual(expect.stringMatching(expected));
@@ -246,13 +205,9 @@ patches:
   });
 
   it.each([
-    // @proves F1-7
     ['a LAN in the range of tailnets', /lan-in-cgnat .*--netfilter-mode=nodivert/],
-    // @proves S1-9
     ['a service config without its extension', /^warning service-config-without-extension .* nut-client/],
-    // @proves S1-16
     ['a key that every reboot needs', /^warning ts-auth-once /],
-    // @proves S1-30
     ['EPHEMERAL without a maximum beside a volume', /^error ephemeral-takes-all w-1: /],
   ])('%s', (_what, expected) => {
     expect(findings).toContainEqual(expect.stringMatching(expected));

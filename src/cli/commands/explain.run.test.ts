@@ -9,34 +9,24 @@ async function explain(term: string): Promise<string> {
   return stdout;
 }
 
-// @proves S1-4
 it.each([
-  // @proves S0-8
   ['Intel', 'intel', /Extensions: intel-ucode\./],
-  // @proves S0-8
   ['AMD', 'amd', /Extensions: amd-ucode\./],
-  // @proves S0-8
   ['AMD graphics', 'amd-gpu', /Extensions: amdgpu\b/],
-  // @proves S0-8
   ['a network card', 'realtek-nic', /Extensions: realtek-firmware\./],
-  // @proves S0-12
   ['the NPU of AMD', 'amd-npu', /No Talos extension .*cluster/],
-  // @proves S0-13
   ['graphics that need an operator', 'amd-strix-halo', /Extensions: amdgpu, amd-ucode\.[^]*cluster: .*ROCm/],
   [
     'an extension and its versions',
     'siderolabs/iscsi-tools',
     /^siderolabs\/iscsi-tools \(extension\)\n.*\n +In Talos 1\.9/,
   ],
-  // @proves S3-18
   ['what Longhorn needs', 'longhorn', /Extensions: iscsi-tools, util-linux-tools\./],
-  // @proves S3-18
   ['what an extension is for', 'util-linux-tools', /\(extension\)\n +\S+/],
 ])('%s', async (_what, term, expected) => {
   expect(await explain(term)).toMatch(expected);
 });
 
-// @proves S1-40 S1-41 S1-42 S1-55
 it('the answer for kata-firecracker gives the file paths and the limitations', async () => {
   const text = await explain('kata-firecracker');
 
@@ -54,7 +44,6 @@ it.each(['tailscale', 'local-path', 'amd-gpu', 'iscsi-tools', 'console'])(
   },
 );
 
-// @proves S4-21
 describe('kernel arguments', () => {
   it.each([
     ['initrd=initramfs.xz'],

@@ -25,7 +25,6 @@ beforeAll(async () => {
     await ichor('export', 'netboot', '--to', kind, '--server', 'http://10.0.4.2:8080', '--for', kind);
 });
 
-// @proves S2-42 S4-32
 it("each DHCP server's config has the reservations, and distinguishes iPXE from firmware", () => {
   const files = ['dnsmasq-dhcp.conf', 'isc-dhcpd.conf', 'kea-dhcp4.conf'].map((name) => read('http', 'dhcp', name));
 
@@ -36,7 +35,6 @@ it("each DHCP server's config has the reservations, and distinguishes iPXE from 
   }
 });
 
-// @proves S4-17 S4-23
 it("a matchbox group's file is named after its id, and machines with the same image share a profile", () => {
   const groups = readdirSync(join(folder, 'matchbox', 'groups')).toSorted();
   const contents = groups.map((name) => JSON.parse(read('matchbox', 'groups', name)));
@@ -46,7 +44,6 @@ it("a matchbox group's file is named after its id, and machines with the same im
   expect(readdirSync(join(folder, 'matchbox', 'profiles'))).toEqual([`${contents[0].profile}.json`]);
 });
 
-// @proves S4-32
 it('a machine without a MAC gets a matchbox group, and the DHCP configs note that it is omitted', async () => {
   const serial = SOUND.replace(/(w-1: .*?)mac: "[^"]+"/, '$1serial: SN-1');
   expect(serial).toContain('SN-1');
@@ -65,7 +62,6 @@ it('a machine without a MAC gets a matchbox group, and the DHCP configs note tha
     expect(read('matchbox', 'dhcp', file)).toContain('w-1 is omitted');
 });
 
-// @proves S1-37 S1-39
 it('an init container creates the scratch file on its volume, and the main container does not mount the volume', async () => {
   const volumes =
     'volumes: { EPHEMERAL: { maxSize: 50GB }, scratch: { size: 500GB, disk: nvme } }\nfeatures: { kata-firecracker: { after: scratch, nodes: [w-1] } }\n';
@@ -79,7 +75,6 @@ it('an init container creates the scratch file on its volume, and the main conta
   expect(containers).toEqual([{ name: 'hold', image: expect.stringContaining('/pause:') }]);
 });
 
-// @proves S1-50
 it('the cluster file can select the ROCm operator, whose values can be exported for Git', async () => {
   writeFileSync(join(folder, 'rocm.yaml'), `${SOUND}features: { amd-gpu: { operator: true, nodes: [w-1] } }\n`);
 
@@ -88,7 +83,6 @@ it('the cluster file can select the ROCm operator, whose values can be exported 
   expect(values).toMatchObject({ kmm: { enabled: false }, deviceConfig: { spec: { driver: { enable: false } } } });
 });
 
-// @proves S2-64
 it('the manifests of kube-vip can be kept in Git', async () => {
   writeFileSync(join(folder, 'vip.yaml'), `${SOUND}features: { kube-vip: { link: eth1 } }\n`);
   await ichor('export', 'feature', 'kube-vip', '--file', 'vip.yaml', '--to', 'vip');

@@ -28,7 +28,6 @@ describe('mistakes in a cluster file', () => {
     expect(apply.stderr).toMatch(expected);
   };
 
-  // @proves F1-1
   it("etcd on the tailnet's range is only a warning, since it works while Tailscale runs", async () => {
     const file = write('tailnet.yaml', one('patches: [{ cluster: { etcd: { advertisedSubnets: [100.64.0.0/10] } } }]'));
     const check = await folder.run(['check', file]);
@@ -37,28 +36,24 @@ describe('mistakes in a cluster file', () => {
     expect(check.code).toBe(0);
   });
 
-  // @proves F1-18
   it('check and apply refuse two patches that write a file to the same path', () =>
     expectRefused(
       'patches: [{ machine: { files: [{ path: /etc/cri/conf.d/20-customization.part, op: create, content: a }] } }, { machine: { files: [{ path: /etc/cri/conf.d/20-customization.part, op: create, content: b }] } }]',
       /written twice on `cp-1`.*duplicate-file/,
     ));
 
-  // @proves F4-2
   it('check and apply refuse a JSON patch on a multi-document config', () =>
     expectRefused(
       'patches: [[{ op: replace, path: /machine/install/wipe, value: true }]]',
       /accepts a JSON patch \(RFC 6902\) only for a single-document config.*HostnameConfig.* from Talos itself.*strategic merge/s,
     ));
 
-  // @proves F0-27
   it('check and apply refuse an environment variable with an empty value', () =>
     expectRefused(
       'image: { extensions: [tailscale] }\npatches: [{ apiVersion: v1alpha1, kind: ExtensionServiceConfig, name: tailscale, environment: ["TS_AUTHKEY="] }]',
       /`TS_AUTHKEY=` has no value.*empty-value/s,
     ));
 
-  // @proves S4-66
   it('check and apply refuse a config that Talos would reject', () =>
     expectRefused(
       'patches: [{ machine: { features: { kubernetesTalosAPIAccess: { enabled: true, allowedRoles: [os:nope], allowedKubernetesNamespaces: [a] } } } }]',
@@ -80,7 +75,6 @@ describe('mistakes in a cluster file', () => {
     expect(readFileSync(folder.path('left', 'cp-1.yaml'), 'utf8')).toContain('nonsense');
   });
 
-  // @proves S1-28 S1-29
   it('volumes that do not fit on the declared disk are refused, with the shortfall in GB and GiB', async () => {
     const text = one('').replace(
       'install: {',
@@ -93,7 +87,6 @@ describe('mistakes in a cluster file', () => {
     expect(stdout).toMatch(/do not fit on 40\.0 GB \(37\.3 GiB\): short by [\d.]+ GB \([\d.]+ GiB\)/);
   });
 
-  // @proves S2-31
   it('a missing secret ends the run with an error that names its reference and shows no secret values', async () => {
     const byEnv = write(
       'env.yaml',
@@ -123,7 +116,6 @@ describe('mistakes in a cluster file', () => {
     expect(sops.stderr).not.toContain('very-secret');
   });
 
-  // @proves S1-12 S2-30
   it('the key is read from the SOPS file or the environment that the reference names, and is written to no other file', async () => {
     const { identity, recipient } = await generateIdentity();
     write('vault.sops.yaml', 'headscale: 0123456789abcdef-from-sops\n');

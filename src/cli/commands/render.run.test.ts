@@ -114,7 +114,6 @@ patches:
     configs = await render();
   });
 
-  // @proves S0-21 S0-24
   it('a VM and a metal node share secrets, subnets and endpoint, but have different installers', () => {
     const shared = {
       machine: { token: bundle.trustdinfo.token, ca: { crt: bundle.certs.os.crt } },
@@ -134,7 +133,6 @@ patches:
     ]);
   });
 
-  // @proves S0-22
   it('the patch of a class wins over the common one, and explain names both lines', async () => {
     const { stdout } = await ichor('explain', 'vm-1', 'machine.sysctls["vm.swappiness"]');
 
@@ -143,7 +141,6 @@ patches:
     expect(stdout).toMatch(/set by: patch of class vm \(cluster\.yaml:17\)\n +before that: "60", by .*cluster\.yaml:/);
   });
 
-  // @proves S1-5
   it("the config uses the installer whose schematic has the node's extensions", async () => {
     const { stdout } = await ichor('image', 'list', '--node', 'w-1', '--output', 'json');
     const [{ schematicId, extensions, installer }] = JSON.parse(stdout).nodes;
@@ -153,7 +150,6 @@ patches:
     expect(configs.document('w-1')).toMatchObject({ machine: { install: { image: installer } } });
   });
 
-  // @proves S1-10 S2-34 S2-44
   it("Tailscale's variables, including a custom login server, are rendered as an ExtensionServiceConfig", () => {
     expect(configs.document('vm-1', 'ExtensionServiceConfig')).toMatchObject({
       name: 'tailscale',
@@ -168,7 +164,6 @@ patches:
     });
   });
 
-  // @proves S1-16
   it('a Tailscale key that expires soon causes a warning', () => {
     expect(configs.stderr).toMatch(/^warning: .*Tailscale key .*[45] days/m);
   });
@@ -180,7 +175,6 @@ patches:
     expect(released.text('vm-1')).toContain('[plugins."io.containerd.snapshotter.v1.blockfile"]');
   });
 
-  // @proves S2-28
   it('nodes have a reserved or a static address, and control planes share the VIP', () => {
     expect(configs.document('vm-1', 'DHCPv4Config')).toMatchObject({ name: 'primary' });
     expect(configs.document('vm-1', 'LinkConfig')).not.toHaveProperty('addresses');
@@ -189,14 +183,12 @@ patches:
       expect(configs.document(plane, 'Layer2VIPConfig')).toMatchObject({ name: '10.0.4.100' });
   });
 
-  // @proves S3-13
   it('the exclude-from-external-load-balancers label stays unless a patch deletes it', () => {
     const label = 'node.kubernetes.io/exclude-from-external-load-balancers';
 
     expect([configs.text('cp-1').includes(label), configs.text('cp-2').includes(label)]).toEqual([false, true]);
   });
 
-  // @proves S3-14
   it("a GPU worker gets NVIDIA's driver and toolkit from one branch, four kernel modules, and nvidia as default runtime", async () => {
     const { stdout } = await ichor('image', 'list', '--node', 'gpu-1', '--output', 'json');
 
@@ -212,7 +204,6 @@ patches:
     });
   });
 
-  // @proves S3-17
   it("a worker without a GPU has Longhorn's mounts and keeps the default runtime", () => {
     expect(configs.document('w-2')).toMatchObject({
       machine: { kubelet: { extraMounts: [{ destination: '/var/lib/longhorn' }] } },
@@ -220,7 +211,6 @@ patches:
     expect(configs.text('w-2')).not.toContain('default_runtime_name');
   });
 
-  // @proves F3-20
   it('Longhorn gets a volume, and a node annotation that points to the volume', () => {
     expect(configs.document('w-1', 'UserVolumeConfig')).toMatchObject({ name: 'longhorn' });
     expect(configs.document('w-1')).toMatchObject({
@@ -233,7 +223,6 @@ patches:
     });
   });
 
-  // @proves S3-20 S4-10
   it('a node has its name, its static address, name servers and time servers, and no DHCP', () => {
     expect(configs.document('w-2', 'HostnameConfig')).toMatchObject({ hostname: 'w-2' });
     expect(configs.document('w-2', 'LinkConfig')).toMatchObject({ addresses: [{ address: '10.0.4.114/24' }] });
@@ -242,7 +231,6 @@ patches:
     expect(configs.document('w-2', 'DHCPv4Config')).toBeUndefined();
   });
 
-  // @proves S4-6
   it('install disk, wipe, certificate names, link and time servers are in the config, kernel arguments in the image', async () => {
     const { stdout } = await ichor('image', 'list', '--node', 'cp-1', '--output', 'json');
 
@@ -258,13 +246,11 @@ patches:
     expect(JSON.parse(stdout).nodes[0].kernelArgs).toEqual(['reboot=k']);
   });
 
-  // @proves S4-64
   it('a patch may be a file beside the cluster file', () => {
     for (const node of ['cp-1', 'vm-1']) expect(configs.text(node)).toContain('vm.max_map_count: "262144"');
   });
 });
 
-// @proves S4-65
 it('production and staging share a base file, and each adds its own patches', async () => {
   const environment = (name: string, third: number, swappiness: number): string => `extends: base.yaml
 name: ${name}

@@ -22,11 +22,8 @@ const CRI =
 const SERVER = '--server http://10.0.4.2:8080';
 
 test.each<readonly [string, string, string, Partial<Shape>, RegExp]>([
-  // @proves F0-14
   ['validates a config against its exact patch release', 'check', OOM, { talos: 'v1.12.1' }, /from 1\.12\.2 on/],
-  // @proves F1-45
   ["reports a file that replaces containerd's config", 'check', CRI, {}, /cri\.toml/],
-  // @proves F3-6
   [
     'refuses a reference to a node that does not exist',
     'check',
@@ -34,7 +31,6 @@ test.each<readonly [string, string, string, Partial<Shape>, RegExp]>([
     {},
     /error.*w-9/,
   ],
-  // @proves S2-6
   [
     'names an extension without its service config',
     'check',
@@ -42,7 +38,6 @@ test.each<readonly [string, string, string, Partial<Shape>, RegExp]>([
     {},
     /extension-not-configured/,
   ],
-  // @proves S2-58
   [
     "refuses kube-vip beside Talos' VIP",
     'check',
@@ -50,9 +45,7 @@ test.each<readonly [string, string, string, Partial<Shape>, RegExp]>([
     {},
     /vip-both/,
   ],
-  // @proves S4-63
   ['warns of an install disk that is named /dev/sdX', 'check', '', {}, /install-disk-by-name/],
-  // @proves S1-1 S1-53
   [
     'lists the components and checks of a feature',
     'explain longhorn',
@@ -60,9 +53,7 @@ test.each<readonly [string, string, string, Partial<Shape>, RegExp]>([
     {},
     /Extensions: .*Check: ext-iscsid.*Check: pods/,
   ],
-  // @proves S1-3
   ["links to an extension's documentation", 'explain iscsi-tools', '', {}, /https:\/\//],
-  // @proves S1-14
   [
     "gives nodes the tailnet's name server",
     'render',
@@ -70,7 +61,6 @@ test.each<readonly [string, string, string, Partial<Shape>, RegExp]>([
     { network: { nameservers: ['1.1.1.1', '100.100.100.100'] } },
     /1\.1\.1\.1.*100\.100\.100\.100/,
   ],
-  // @proves S4-25
   [
     'puts a serial console on the command line',
     'image explain',
@@ -78,7 +68,6 @@ test.each<readonly [string, string, string, Partial<Shape>, RegExp]>([
     {},
     /console=ttyS1,115200/,
   ],
-  // @proves S2-24
   [
     'exports fixed MAC addresses for a router',
     'export reservations',
@@ -90,7 +79,6 @@ test.each<readonly [string, string, string, Partial<Shape>, RegExp]>([
   expect(await ichor(words, more, shape)).toMatch(expected);
 });
 
-// @proves S4-18 S4-34 S4-69
 test('a matchbox export has groups and profiles, selects by MAC, and puts the version in the boot file paths', async () => {
   await ichor(`export netboot --to data ${SERVER} --for matchbox`, 'boot: { primary: pxe }');
   const read = (...path: readonly string[]) => JSON.parse(readFileSync(folder.path('data', ...path), 'utf8'));
@@ -101,7 +89,6 @@ test('a matchbox export has groups and profiles, selects by MAC, and puts the ve
   expect(read('profiles', `${group.profile}.json`).boot.kernel).toContain('v1.13.9');
 });
 
-// @proves F4-8
 test('an import from matchbox names a group whose profile is missing', async () => {
   for (const name of ['groups', 'profiles']) mkdirSync(folder.path('old', name), { recursive: true });
   const group = { id: 'a', profile: 'gone', selector: { mac: '00:23:24:00:00:01' } };
@@ -110,7 +97,6 @@ test('an import from matchbox names a group whose profile is missing', async () 
   expect(await ichor('import matchbox old --to imported')).toMatch(/gone/);
 });
 
-// @proves F4-27
 test('the exported Argo CD Application has a retry limit of five', async () => {
   await ichor('export gitops --to git', 'gitops: { argocd: { repo: https://git.example/ops } }');
   const files = readdirSync(folder.path('git'), { recursive: true, encoding: 'utf8' }).filter((name) =>

@@ -16,7 +16,6 @@ async function run(keys: string, ...args: string[]) {
 
 const METAL = 'mac: "00:23:24:00:00:30", install: { disk: { serial: S30 } }';
 
-// @proves S0-29 S0-50 S0-54 S0-55 S0-56 S0-57 S0-59
 test("a server's runbook has its details, its notes and the steps to reach maintenance mode", async () => {
   const keys = `${METAL}, boot: { primary: usb, backup: pxe, server: "http://10.0.4.2:8080" },
     power: { redfish: { address: 10.0.9.20, credentials: { username: admin, password: { env: BMC } } }, manual: { bootMenu: F11 }, offTime: 30s },
@@ -50,7 +49,6 @@ test('markup in notes is escaped, and credentials are stripped from the console 
   expect(page).toContain('`https://kvm.lan/`');
 });
 
-// @proves S0-49
 test.each(['', ', image: { kernelArgs: [-talos.halt_if_installed] }'])(
   'check and the runbook say that a USB drive must follow the disk in the boot order%s',
   async (image) => {

@@ -101,7 +101,6 @@ describe('the command line', () => {
       });
   });
 
-  // @proves S2-32
   it('writes the configs of control planes and workers into folders of their own', async () => {
     writeFileSync(folder.path('roles.yaml'), homeCluster({ controlPlanes: 3, workers: 2, secrets: 'secrets.yaml' }));
     await folder.run([...GENERATE_QUICKLY, '--to', 'secrets.yaml']);

@@ -9,7 +9,6 @@ describe('the commands without a cluster file', () => {
   const folder = new CommandFolder();
   afterAll(() => folder.remove());
 
-  // @proves S4-4
   it("`config generate` writes both roles' configs and a talosconfig, with shared and per-role patches", async () => {
     const { code, stderr } = await folder.run([
       'config',
@@ -49,7 +48,6 @@ describe('the commands without a cluster file', () => {
     expect(verdicts.map((verdict) => verdict.code)).toEqual([0, 0]);
   });
 
-  // @proves F4-11
   it('a config fragment fails validation, and the errors list the missing fields', async () => {
     writeFileSync(folder.path('cp.yaml'), 'machine:\n  certSANs: [10.0.4.100]\n');
 
@@ -77,7 +75,6 @@ describe('the commands without a cluster file', () => {
     expect(second.stderr).toMatch(/machine\.certSANs.*more than once/);
   });
 
-  // @proves F0-10
   it("another cluster's context with the same name is not overwritten, and the error says why", async () => {
     for (const name of ['first', 'second']) {
       await folder.run([...GENERATE_QUICKLY, '--to', `${name}.secrets.yaml`]);
@@ -93,7 +90,6 @@ describe('the commands without a cluster file', () => {
     expect(readFileSync(folder.path('.talos', 'config'), 'utf8')).toBe(before);
   });
 
-  // @proves F0-11
   it('the Terraform provider’s machine secrets and talosctl’s bundle render the same config', async () => {
     const bundle = parseBundle(readFileSync(folder.path('first.secrets.yaml'), 'utf8'), 'first.secrets.yaml');
     const pair = ({ crt, key }: { readonly crt: string; readonly key: string }) => ({ cert: crt, key });

@@ -5,7 +5,6 @@ import { renderFirstBoot } from './first-boot.ts';
 
 const COLOURS = pc.createColors(false);
 
-// @proves S0-44
 test('a plan explains how to boot the machines it waits for, and groups machines that boot the same way', async () => {
   const { nodes } = await loadSound(
     spoiled(

@@ -38,7 +38,6 @@ async function judge(events: readonly KubernetesEvent[]): Promise<Verdict> {
 
 const DISK = event('Node', 'EvictionThresholdMet', 'Attempting to reclaim ephemeral-storage', 2);
 
-// @proves F0-19
 test('evictions in the last hour are still reported after the disk pressure ends, but not as a failure', async () => {
   expect(await judge([DISK, event('Pod', 'Pulling', 'Pulling image "big:1"', 4)])).toMatchObject({
     state: 'waiting',

@@ -62,7 +62,6 @@ const request = (conditions: readonly object[]): LiveObject => ({
   spec: { signerName: 'kubernetes.io/kubelet-serving', username: 'system:node:w-1' },
 });
 
-// @proves F0-17
 test.each([
   [storage, [], 'skipped', 'no StorageClass'],
   [storage, [storageClass('fast'), claim('Bound')], 'succeeded', 'fast; 1 claims are bound'],

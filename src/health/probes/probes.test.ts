@@ -32,7 +32,6 @@ const NODE: KubernetesNode = {
 const configMap = async (): Promise<undefined> => undefined;
 
 describe('a probe of the Node object', () => {
-  // @proves S3-16
   test.each<[string, NodeProbe, string]>([
     ['holds', { kind: 'allocatable', resource: 'nvidia.com/gpu' }, 'the Node offers 2 nvidia.com/gpu'],
     ['waits', { kind: 'allocatable', resource: 'amd.com/gpu' }, 'does not offer amd.com/gpu'],
@@ -68,7 +67,6 @@ test('a probe fails with the reason if the node refuses the call', async () => {
 });
 
 describe('a cluster probe', () => {
-  // @proves S1-36
   test.each<[string, ClusterProbe, string]>([
     ['holds', { kind: 'runtime-class', handler: 'runsc' }, 'RuntimeClass gvisor has the handler runsc'],
     ['waits', { kind: 'runtime-class', handler: 'kata' }, 'no RuntimeClass has the handler kata'],

@@ -46,7 +46,6 @@ function requestCount(): number {
   return factory.requests.filter((request) => request.includes('/image/')).length;
 }
 
-// @proves S4-26
 test('kernel, initramfs and ISO are downloaded once, verified and cached by content hash', async () => {
   for (const url of [KERNEL, INITRAMFS, ISO]) {
     const first = await cache.get({ url });
@@ -61,7 +60,6 @@ test('kernel, initramfs and ISO are downloaded once, verified and cached by cont
   expect((await cache.list()).map(({ kind }) => kind).toSorted()).toEqual(['initramfs', 'iso', 'kernel']);
 });
 
-// @proves S2-14
 test.each<[string, FactoryFault, RegExp]>([
   [
     'a 9-byte file',
@@ -89,7 +87,6 @@ test('a kernel is refused as an initramfs, because the type is detected from the
   );
 });
 
-// @proves S4-28
 test('a sha256 or sha512 checksum detects one flipped bit, and the file is discarded', async () => {
   const good = await readFile((await open({ folder: join(folder, 'other') }).get({ url: KERNEL })).path);
   for (const algorithm of ['sha256', 'sha512'] as const) {

@@ -36,7 +36,6 @@ test('a file with a truncated header is rejected', () => {
 
 const SUMS = `${'a'.repeat(128)}  _out/vmlinuz-amd64\n${'B'.repeat(64)} *initramfs-amd64.xz\n`;
 
-// @proves S4-28
 test('a checksum is looked up by the published file name, and a missing entry is an error', () => {
   expect(checksumFor(SUMS, 'vmlinuz-amd64')).toEqual({ algorithm: 'sha512', hex: 'a'.repeat(128) });
   expect(checksumFor(SUMS, 'initramfs-amd64.xz')).toEqual({ algorithm: 'sha256', hex: 'b'.repeat(64) });

@@ -53,7 +53,6 @@ function taken(
   return resolved.kind === 'many' ? resolved.disks.map(({ devPath }) => devPath) : resolved.kind;
 }
 
-// @proves F1-24
 test.each([
   [{ serial: 'S6Z1' }, ['/dev/nvme0n1']],
   [{ serial: 'S6*' }, ['/dev/nvme0n1', '/dev/nvme1n1']],
@@ -90,7 +89,6 @@ test.each([
   expect(taken(expression)).toBe('unknown');
 });
 
-// @proves F0-1
 test("if no disk matches, the message lists the machine's disks", () => {
   const resolved = resolveDiskSelector({ serial: 'NOPE' }, { disks: DISKS });
   expect(describeResolvedDisk(resolved)).toMatch(
@@ -98,14 +96,12 @@ test("if no disk matches, the message lists the machine's disks", () => {
   );
 });
 
-// @proves F3-19
 test('if two disks match, the message lists both', () => {
   expect(describeResolvedDisk(resolveDiskSelector({ type: 'nvme' }, { disks: DISKS }))).toMatch(
     /^2 disks match: .*nvme0n1.*nvme1n1/,
   );
 });
 
-// @proves F3-18
 test('transport scsi matches no virtio disk', () => {
   const virtio = { ...NVME, devPath: '/dev/vda', transport: 'virtio' };
   expect(resolveDiskSelector('disk.transport == "scsi"', { disks: [virtio] }).kind).toBe('none');
@@ -131,18 +127,14 @@ test('a serial number matches itself, with any characters in it', () => {
 
 const partition = { devPath: '/dev/sda1', kind: 'partition', parentDevPath: '/dev/sda', sizeBytes: 10n * GIB } as const;
 
-// @proves F0-1
 test.each([
   [
     'Talos of another cluster',
     { ...partition, name: 'xfs', partitionLabel: 'STATE' },
     'Talos of another cluster on /dev/sda1 (STATE)',
   ],
-  // @proves F1-29
   ['LVM', { ...partition, name: 'lvm2-pv' }, 'LVM on /dev/sda1'],
-  // @proves F1-29
   ['Ceph', { ...partition, devPath: '/dev/sda', kind: 'disk', name: 'bluestore' }, 'Ceph OSD on /dev/sda'],
-  // @proves F1-29
   ['ZFS', { ...partition, name: 'zfs', label: 'tank' }, 'ZFS pool on /dev/sda1 (tank)'],
   [
     'Windows',
@@ -179,7 +171,6 @@ const SETUP: readonly BudgetVolume[] = [
   { name: 'blockfile-scratch', minSizeBytes: 500n * GB, maxSizeBytes: 500n * GB },
 ];
 
-// @proves S1-28
 test('the example setup exceeds a "2 TB" disk by an exact number of bytes, and fits on 2.048 TB', () => {
   const budget = planDiskBudget({ diskSizeBytes: 2_000_398_934_016n, system: UEFI, volumes: SETUP });
   const needed = budget.partitions.reduce((sum, { neededBytes }) => sum + neededBytes, 0n);
@@ -202,7 +193,6 @@ test('the example setup exceeds a "2 TB" disk by an exact number of bytes, and f
   });
 });
 
-// @proves S1-30
 test('EPHEMERAL without a size limit is an error, because it leaves no space for volumes', () => {
   const budget = planDiskBudget({
     diskSizeBytes: 500n * GB,
@@ -213,7 +203,6 @@ test('EPHEMERAL without a size limit is an error, because it leaves no space for
   expect(budget.fits).toBe(false);
 });
 
-// @proves S1-29
 test('sizes are shown in GB and GiB side by side', () => {
   expect(decimalAndBinarySize(100n * GIB)).toBe('107.4 GB (100.0 GiB)');
 });
@@ -296,7 +285,6 @@ test('a bar shows the partitions and the shortfall', () => {
   expect(over.legend.at(-1)).toBe('! short by 14.3 GB (13.3 GiB)');
 });
 
-// @proves F3-17 F0-19
 test('a disk that is small for its role is a warning, and a disk below the install minimum is an error', () => {
   const rule = (gib: bigint, role: 'controlplane' | 'worker', holdsStorage = false): string | undefined =>
     lintInstallDiskSize({

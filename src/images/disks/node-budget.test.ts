@@ -21,7 +21,6 @@ function disk(devPath: string, sizeBytes: bigint, transport = 'nvme'): DiskFacts
   return { devPath, sizeBytes, transport, readonly: false, cdrom: false, serial: devPath.slice(-3) };
 }
 
-// @proves S1-28
 test('the declared volumes are compared with the declared disk, to the byte', async () => {
   const cluster = await clusterWith(`${VOLUMES}, proxmox: { disk: 60GiB }`);
 
@@ -32,7 +31,6 @@ test('the declared volumes are compared with the declared disk, to the byte', as
   expect(budgetFindings(await clusterWith(`${VOLUMES}, proxmox: { disk: 64GiB }`))).toEqual([]);
 });
 
-// @proves S1-30
 test('EPHEMERAL without a size limit leaves no space for the volumes', async () => {
   const cluster = await clusterWith('volumes: { data: { size: 10GiB, disk: nvme } }, proxmox: { disk: 64GiB }');
 

@@ -36,7 +36,6 @@ test('an unchanged volume needs no action, a new volume is created, and an undec
   ]);
 });
 
-// @proves S1-32
 test('shrinking a volume destroys it, and the message names the volume', () => {
   expect(change({ minSizeBytes: 400n * GB, maxSizeBytes: 400n * GB })).toBe(
     'destroys: destroys u-data: it has 500.0 GB (465.7 GiB), above the maximum of 400.0 GB (372.5 GiB), and Talos never shrinks a partition',
@@ -65,7 +64,6 @@ test('a volume grows into the free space directly after it, up to its maximum', 
   expect(change({ maxSizeBytes: 800n * GB, grow: true })).toBe('nothing');
 });
 
-// @proves F1-22
 test.each([
   ['v1.11.6', 'drop'],
   ['v1.13.9', 'reset'],

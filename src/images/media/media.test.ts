@@ -44,7 +44,6 @@ function device(changes: object = {}): BlockDevice {
 
 const RULES = { imageBytes: 100_000_000 };
 
-// @proves S0-43
 test('an unused USB drive is accepted, and its description includes its content', () => {
   const stick = device({ children: [partition] });
   expect(mediaRefusals(stick, RULES)).toEqual([]);
@@ -53,7 +52,6 @@ test('an unused USB drive is accepted, and its description includes its content'
   );
 });
 
-// @proves S0-43
 test.each([
   ['mounted', { children: [{ ...partition, mountpoints: ['/media/keys'] }] }, '/dev/sdb1 is mounted on /media/keys'],
   ['the system disk', { mountpoints: ['/'] }, '/dev/sdb is mounted on /, which the running system uses'],
@@ -115,7 +113,6 @@ function world(changes: object = {}): {
   return { stick: device(found), run, clock };
 }
 
-// @proves S0-42
 test('an ISO is written and verified, with progress reports', async () => {
   const { stick, ...machine } = world();
   const phases: string[] = [];
@@ -132,7 +129,6 @@ test('an ISO is written and verified, with progress reports', async () => {
   expect(phases).toEqual(['write', 'verify']);
 });
 
-// @proves S0-43
 test.each([
   ['without the name of the device', {}, { confirmation: 'yes' }, { code: 'refused', hint: 'Type its name: stick' }],
   ['a stick that was exchanged since it was shown', { serial: 'other' }, {}, { code: 'world-moved' }],
@@ -151,7 +147,6 @@ test.each([
   expect((await readFile(target)).every((byte) => byte === 0)).toBe(true);
 });
 
-// @proves S2-14
 test('an invalid or compressed image is refused', async () => {
   const { stick, ...machine } = world();
   await writeFile(imagePath, 'not found');

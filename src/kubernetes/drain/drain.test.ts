@@ -175,7 +175,6 @@ describe('changes for a disruption are recorded on the object, and reverted', ()
     expect(foreign.now()['spec']).toEqual({ unschedulable: true });
   });
 
-  // @proves S1-24
   test('a suspended budget allows all evictions, and gets its limits back afterwards', async () => {
     const spec = { maxUnavailable: '25%', selector: { matchLabels: { app: 'a' } } };
     const place = { namespace: 'n', name: 'x' };

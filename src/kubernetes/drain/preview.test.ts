@@ -70,7 +70,6 @@ const blocks = (parts: Partial<ClusterLoad>): readonly string[] =>
 const [here, there, third] = [pod('1'), pod('2', { node: 'b' }), pod('3', { node: 'c' })];
 const full = { expectedPods: 3, desiredHealthy: 2, currentHealthy: 3, disruptionsAllowed: 1 };
 
-// @proves S1-23
 describe('the effect of a budget on a drain', () => {
   test.each<readonly [string, Partial<ClusterLoad>, readonly string[]]>([
     ['3 of 3, minAvailable 2', { pods: [here, there, third], budgets: [budget(full)] }, []],
@@ -162,7 +161,6 @@ describe('the effect of a budget on a drain', () => {
   });
 });
 
-// @proves F4-24
 test('the preview lists pods that have no other replica, fit nowhere else, or have a finalizer or local data', () => {
   const ofHost = ['/var/mnt/data', '/var/log/pods', '/dev/dri'].map((path) => ({ hostPath: { path } }));
   const scratch = { volumes: [{ emptyDir: {} }, { emptyDir: { medium: 'Memory' } }, ...ofHost] };

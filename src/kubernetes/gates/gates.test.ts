@@ -22,7 +22,6 @@ function why(plural: string, ...found: readonly LiveObject[]): Promise<string | 
 const ceph = (health: string, ...codes: readonly string[]): LiveObject =>
   live({ status: { ceph: { health, details: Object.fromEntries(codes.map((code) => [code, {}])) } } });
 
-// @proves F1-34
 describe('whether storage can tolerate losing a node', () => {
   test.each<readonly [string, Promise<string | undefined>, string | undefined]>([
     ['nothing is installed', why('none'), undefined],
@@ -102,7 +101,6 @@ describe('what the views of health read', () => {
   });
 });
 
-// @proves F1-37
 test('GPUs and workloads must recover after a node is back, unless they were already unhealthy', () => {
   const shape = (gpus: number, web: readonly [number, number]): WorkloadSnapshot => ({
     devices: new Map([['nvidia.com/gpu', gpus]]),

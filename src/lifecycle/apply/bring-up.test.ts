@@ -47,7 +47,6 @@ function run(
 }
 
 describe('bring-up', () => {
-  // @proves S2-36 S2-53
   test('three control planes and two workers come up, and a second run does nothing', async () => {
     const on = bench(smallCluster({ controlPlanes: 3, workers: 2 }));
 
@@ -77,7 +76,6 @@ describe('bring-up', () => {
     expect(on.events.map((event) => event.seq)).toEqual(on.events.map((_, index) => index + 1));
   });
 
-  // @proves F2-8
   test('with `cni: none`, nodes register and are reported as waiting for a CNI', async () => {
     const on = bench(smallCluster({ controlPlanes: 1, cni: 'none' }));
 
@@ -90,7 +88,6 @@ describe('bring-up', () => {
     expect(end).toMatchObject({ evidence: expect.stringContaining('waits for a CNI') });
   });
 
-  // @proves F0-9 S2-38
   test('etcd is not bootstrapped while a control plane is unreachable', async () => {
     const on = bench(smallCluster({ controlPlanes: 3 }));
     on.world.machine('cp-3').isSilent = true;

@@ -58,7 +58,6 @@ describe('planCluster', () => {
     expect(steps.map(({ id }) => id)).toContain('apply-config/w-2');
   });
 
-  // @proves S4-40
   test('an unlisted machine that may have etcd blocks the bootstrap and is named in the error', async () => {
     const cluster = smallCluster({ controlPlanes: 1 });
     const others = [
@@ -77,7 +76,6 @@ describe('planCluster', () => {
     );
   });
 
-  // @proves S2-38 S4-40 S4-44
   test('three fresh control planes: all get a config, only the first is bootstrapped, the others join', async () => {
     const cluster = smallCluster({ controlPlanes: 3, workers: 1 });
 
@@ -170,7 +168,6 @@ describe('planCluster', () => {
     expect(made.findings).toMatchObject([{ severity: 'error', node: 'w-1', where: { file: 'cluster.yaml' } }]);
   });
 
-  // @proves F0-1
   test('a node whose install disk does not exist gets no config; the finding lists the available disks', async () => {
     const cluster = smallCluster({
       controlPlanes: 1,
@@ -260,7 +257,6 @@ describe('planCluster', () => {
     expect(plan(cluster, await upAndRunning(cluster)).steps).toEqual([]);
   });
 
-  // @proves F1-9
   test('a Ready node whose etcd is a learner is not done', async () => {
     const cluster = smallCluster({ controlPlanes: 3 });
     const observation = changed(await upAndRunning(cluster), 'cp-2', (seen) => {
@@ -279,7 +275,6 @@ describe('planCluster', () => {
     expect(step).toMatchObject({ id: 'join-etcd/cp-2', waitingFor: 'etcd on cp-2 to become a voter' });
   });
 
-  // @proves F2-19
   test('the estimate is the longest chain, not the sum', async () => {
     const cluster = smallCluster({ controlPlanes: 3, workers: 3 });
 

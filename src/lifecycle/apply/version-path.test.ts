@@ -10,7 +10,6 @@ function versions(talos: readonly [string, string], kubernetes: readonly [string
   };
 }
 
-// @proves S4-61
 test.each<readonly [string, readonly [string, string], readonly [string, string], string]>([
   ['nothing', ['v1.13.9', 'v1.13.9'], ['v1.36.3', 'v1.36.3'], ''],
   ['a patch of each', ['v1.13.8', 'v1.13.9'], ['v1.36.1', 'v1.36.3'], 'Talos v1.13.9, Kubernetes v1.36.3'],

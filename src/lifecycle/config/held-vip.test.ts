@@ -31,7 +31,6 @@ async function draftWith(differences: readonly ConfigDifference[], places: reado
   };
 }
 
-// @proves S2-58
 test.each([
   ['its config is as wanted', [], [], false],
   ['something else differs', [SYSCTL], [], false],

@@ -31,7 +31,6 @@ test('a node that runs the desired image has no drift', () => {
   expect(nodeImageDrift(observed({}), WANTED)).toEqual({ kind: 'same' });
 });
 
-// @proves S1-6
 test('a different schematic of the same version needs an upgrade, and the changed extensions are listed', () => {
   const other = observed({ schematic: read('b'.repeat(64), 'x'), extensions: read(['amdgpu', 'gvisor'], 'x') });
   const found = nodeImageDrift(other, WANTED);
@@ -42,7 +41,6 @@ test('a different schematic of the same version needs an upgrade, and the change
   ]);
 });
 
-// @proves S0-64
 test('drift is still reported if the config already names the desired installer', () => {
   const config = read({ digest: 'x', wantedDigest: 'x', differences: [] }, 'MachineConfigs');
   const found = nodeImageDrift(observed({ schematic: read('b'.repeat(64), 'x'), config }), WANTED);
@@ -67,7 +65,6 @@ test('a custom installer with no extensions in the spec is compared by version a
   expect(nodeImageDrift(observed({ talos: read('v1.13.5', 'Version') }), own).kind).toBe('differs');
 });
 
-// @proves S1-7
 test('a missing or extra extension under the right schematic is reported, but causes no upgrade', () => {
   const seen = observed({ extensions: read(['amdgpu', 'gvisor'], 'x') });
 
@@ -94,7 +91,6 @@ test('kernel arguments are compared with the running schematic and with the kern
   ]);
 });
 
-// @proves F1-43
 test('a custom installer is compared with the extensions that the spec lists', () => {
   const own = { ...WANTED, installer: `registry.example/installer@sha256:${'c'.repeat(64)}` };
   const found = nodeImageDrift(observed({ extensions: read(['amdgpu'], 'x'), schematic: unread('none') }), own);

@@ -73,7 +73,6 @@ describe('checkLinks', () => {
     expect(rules({}, [link('enp1s0', macOf(101), false)])).toEqual(['warning link-down']);
   });
 
-  // @proves S4-8 F3-11
   test('an unknown link name is an error that lists the available links', () => {
     const cluster = smallCluster({ controlPlanes: 1, nodes: { 'cp-1': { link: 'eth0' } } });
 

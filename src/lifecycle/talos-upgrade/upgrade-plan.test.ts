@@ -15,7 +15,6 @@ function waits({ steps }: Plan): readonly (readonly [string, readonly string[]])
 }
 
 describe('the plan', () => {
-  // @proves S1-6 S0-64
   test('a new schematic upgrades control planes one by one, then workers in parallel up to the limit', async () => {
     const plan = await planOf(bench(smallCluster({ controlPlanes: 3, workers: 4, maxUnavailable: 2 })));
 
@@ -41,7 +40,6 @@ describe('the plan', () => {
     });
   });
 
-  // @proves F1-21
   test('a node whose `install.disk` does not select its system disk is not upgraded', async () => {
     const nodes = { 'w-1': { install: { device: '/dev/sdb', wipe: false } } };
     const on = bench(smallCluster({ controlPlanes: 1, workers: 1, nodes }));
@@ -73,7 +71,6 @@ describe('the plan', () => {
     );
   });
 
-  // @proves S4-59
   test('a node that always boots from the network gets a notice about its boot server', async () => {
     const nodes = { 'w-1': { boot: { primary: 'pxe', persistent: true } } } as const;
 

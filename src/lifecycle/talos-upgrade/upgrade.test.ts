@@ -9,7 +9,6 @@ import { bench, NEW, OLD, planOf, run, type Bench } from '../../../test/support/
 import { probed } from '../../../test/support/probed.ts';
 
 describe('the run', () => {
-  // @proves S1-6
   test('every node gets the new schematic, quorum holds, and at most one control plane and two workers are down at once', async () => {
     const on = bench(smallCluster({ controlPlanes: 3, workers: 4, maxUnavailable: 2 }));
     const seen = watch(on);

@@ -85,7 +85,6 @@ describe('the disk that a rendered config installs on', () => {
       });
   });
 
-  // @proves F0-1
   test('a missing device is reported with the available disks, except read-only disks', () => {
     const [config = ''] = configs({ device: '/dev/vda' });
 

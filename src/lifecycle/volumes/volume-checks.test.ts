@@ -64,7 +64,6 @@ describe('disk checks on a machine in maintenance mode', () => {
     expect(rulesOf([volume('data', 500n, { type: 'nvme' })])).toEqual([]);
   });
 
-  // @proves F1-24
   test('a selector that matches no disk is an error that lists the available disks', () => {
     const [remark] = remarksOf([volume('data', 500n, { wwid: 'eui.0' })], {});
 
@@ -72,18 +71,15 @@ describe('disk checks on a machine in maintenance mode', () => {
     expect(remark?.message).toContain('/dev/nvme0n1: disk, serial N1, 1000.0 GB (931.3 GiB)');
   });
 
-  // @proves F3-19
   test('a selector that matches several empty disks is a warning', () => {
     expect(rulesOf([volume('data', 5n, { match: 'disk.size > 1u' })])).toEqual(['warning volume-disk-ambiguous']);
   });
 
-  // @proves S1-28
   test('a volume is an error if it is even slightly too large, or shares a disk with an unlimited EPHEMERAL', () => {
     expect(rulesOf([volume('data', 1001n, { type: 'nvme' })])).toEqual(['error disk-over-committed']);
     expect(rulesOf([volume('data', 5n, { match: 'system_disk' })])).toContain('error ephemeral-takes-all');
   });
 
-  // @proves F1-29
   test("a volume on a disk with another system's data is an error, since Talos would not create it", () => {
     const used = { ...NVME, foreign: ['ZFS pool on /dev/nvme0n1p1'] };
 
@@ -120,7 +116,6 @@ describe('disk checks on a machine in maintenance mode', () => {
     expect(rulesOf([], { userDisks: [{ device }] })).toEqual(rules);
   });
 
-  // @proves F0-19
   test('a boot disk that is small for its role is reported, with the largest image that fits', () => {
     const small = disk('sda', 32e9, { serial: 'S1', transport: 'ata' });
 
@@ -133,7 +128,6 @@ describe('disk checks on a machine in maintenance mode', () => {
     ]);
   });
 
-  // @proves F3-17
   test('a volume on the boot disk calls for a larger disk or earlier image garbage collection', () => {
     const disks = [disk('sda', 64 * 2 ** 30, { serial: 'S1', transport: 'ata' })];
     const volumes = [volume('data', 5n, { match: 'system_disk' })];

@@ -118,7 +118,6 @@ describe('the boot decider', () => {
     expect(armed.scriptFor({ mac: '00:23:24:00:00:01' }).text).not.toContain('talos.config=');
   });
 
-  // @proves S4-59
   it('serves the installed image, and never a config, to a node that always netboots', () => {
     const mac = '00:23:24:00:00:05';
     const talos = {
@@ -157,7 +156,6 @@ describe('the boot decider', () => {
     expect(script.text).not.toContain('talos.config=');
   });
 
-  // @proves F4-8 S4-74
   it("boots a matchbox profile, and adds the config server's URL for armed nodes", () => {
     const profile = { group: 'g', kernel: '/assets/k', initrd: ['/assets/i'], args: ['a=1'] };
     const served = desk({

@@ -6,7 +6,6 @@ const NEW = { talos: 'v1.13.9', schematic: 'b' };
 const running = afterRunning(undefined, OLD, 'boot-1');
 const written = afterWriting(running, NEW, 'boot-1');
 
-// @proves S4-59
 describe('a node that always netboots', () => {
   it.each<readonly [string, DiskImages, string]>([
     ['the running version', running, OLD.talos],

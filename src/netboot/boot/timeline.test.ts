@@ -59,7 +59,6 @@ describe('a boot timeline', () => {
     expect(stored.map((one) => stuckMachine(one, 600_000)?.step)).toEqual([step]);
   });
 
-  // @proves S4-3 S4-35
   it('runs from the first packet to Talos, and restarts at the next boot', async () => {
     const journal = createMemoryJournal();
     const first = await follow(BOOT, journal);
@@ -77,7 +76,6 @@ describe('a boot timeline', () => {
     expect(steps(await follow([asked('UEFI')], journal, 600_000), 'cp-1')).toEqual(['asked']);
   });
 
-  // @proves S4-36
   it('continues under the node name once a waiting machine is added to the cluster file', async () => {
     const unknown = { mac: MAC };
     const timelines = await follow([asked('BIOS', unknown), script('hold', unknown), script('talos')]);
@@ -87,7 +85,6 @@ describe('a boot timeline', () => {
     expect(timelines.get('cp-1')).toMatchObject({ maker: 'QEMU' });
   });
 
-  // @proves S4-36
   it.each([
     [1, 'asked', 'PXE-4'],
     [2, 'has-ipxe', 'PXE-9'],

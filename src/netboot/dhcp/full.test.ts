@@ -100,7 +100,6 @@ const SILENT = { kind: 'silent' };
 const OURS = { to: '10.0.4.2' };
 
 describe('the full DHCP server', () => {
-  // @proves S2-42
   it('gives a node its reserved address and name in the four-message exchange of RFC 2131', () => {
     const told = { yiaddr: '10.0.4.101', to: '255.255.255.255', mask: '255.255.255.0', name: 'cp-1' };
 

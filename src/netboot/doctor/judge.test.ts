@@ -92,7 +92,6 @@ describe('the netboot doctor', () => {
     ]);
   });
 
-  // @proves S4-51
   it.each<[string, Partial<NetbootEvidence>, string, string | undefined]>([
     ['a missing DHCP server', { offers: [] }, 'No DHCP server assigns addresses', 'PXE-1'],
     [
@@ -156,7 +155,6 @@ it.each([
   expect(findClosedPorts(rules, ['UDP 67', 'UDP 69', 'UDP 4011'])).toEqual(closed);
 });
 
-// @proves S4-51 S4-52 S4-53
 it.each([
   ['PXE-E53: No boot filename received', ['PXE-2']],
   ['pxe-7', ['PXE-7']],

@@ -20,7 +20,6 @@ const TREE = new Map([
 ]);
 const find = (labels: Readonly<Record<string, string>>) => readMatchboxTree(TREE).find(new Map(Object.entries(labels)));
 
-// @proves F4-8
 it.each([
   ['its MAC, however it is written', { mac: '0023.2400.0001' }, 'by-mac', '/assets/k'],
   ['the most selectors', { mac: '00:23:24:00:00:01', arch: 'arm64' }, 'by-both', '/assets/other'],
@@ -28,13 +27,11 @@ it.each([
   expect(find(labels)).toMatchObject({ group: id, kernel });
 });
 
-// @proves S4-74
 it("a profile's unprotected config URL is removed and reported", () => {
   expect(find({ mac: '00:23:24:00:00:01' })?.args).toEqual(['a=1']);
   expect(readMatchboxTree(TREE).problems.join('\n')).toContain('profiles/talos.json sets talos.config');
 });
 
-// @proves F4-8
 it('groups that can never match, and missing profiles, are reported', () => {
   expect(find({ mac: '00:00:00:00:00:99' })).toBeUndefined();
   const { problems } = readMatchboxTree(

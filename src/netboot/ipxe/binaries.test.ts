@@ -7,7 +7,6 @@ import { findIpxeBinaries } from './binaries.ts';
 const folder = mkdtempSync(join(tmpdir(), 'ichor-ipxe-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
-// @proves S4-30
 it("the ARM64 iPXE binary is found under Debian 13's file name, but arm64/snponly.efi takes precedence", () => {
   const found = () => findIpxeBinaries([folder]).map(({ name, path }) => [name, path]);
   writeFileSync(join(folder, 'snponly.efi'), '');

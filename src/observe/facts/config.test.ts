@@ -17,7 +17,6 @@ async function observed(running: string, wanted: WantedConfig): Promise<ConfigOb
   return found;
 }
 
-// @proves F2-5
 test('a key that is regenerated for each run matches the older key on the node', async () => {
   const wanted = { config: config(['TS_AUTHKEY=tskey-auth-second', 'A=1']), ephemeral: ['tskey-auth-second'] };
 
@@ -27,7 +26,6 @@ test('a key that is regenerated for each run matches the older key on the node',
   expect(same.digest).toBe(same.wantedDigest);
 });
 
-// @proves F2-5
 test('a change next to an ephemeral key still counts as a difference, and so does a missing key', async () => {
   const wanted = { config: config(['TS_AUTHKEY=tskey-auth-second', 'A=2']), ephemeral: ['tskey-auth-second'] };
 
@@ -53,7 +51,6 @@ test('a changed non-ephemeral key counts as a difference, and neither value is s
   expect(JSON.stringify(found)).not.toContain('tskey');
 });
 
-// @proves S1-38
 test('a node is up to date with or without the config that features initially hold back', async () => {
   const wanted = { config: config(['A=1']), released: config(['A=1', 'B=1']) };
 

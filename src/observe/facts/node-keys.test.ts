@@ -42,7 +42,6 @@ test('a label that Talos wrote and that matches the config is not drift', () => 
   expect(drifts({ labels: { tier: 'web' }, annotations }, { labels: { tier: 'web' } })).toEqual([]);
 });
 
-// @proves S3-22
 test('a value that somebody else set first overrules the config', () => {
   const writers = { 'labels/tier': { manager: 'kubectl-label' } };
 
@@ -58,7 +57,6 @@ test('a differing key is `unwritten` if Talos owns it or it is unset', () => {
   expect(drifts({}, { taints: { gpu: 'NoSchedule' } })).toEqual(['unwritten taint gpu']);
 });
 
-// @proves S3-26
 test.each([
   'kubelet',
   'nfd-master',
@@ -78,7 +76,6 @@ test.each([
   expect(drifts(seen)).toEqual([]);
 });
 
-// @proves S3-26
 test('a manually set key is reported, unless the config cannot set it or the file already has it', () => {
   const manager = 'kubectl-edit';
   const keys = ['rack', 'zone', 'node-role.kubernetes.io/worker'];

@@ -21,7 +21,6 @@ function documents(text: string): readonly unknown[] {
 }
 
 describe('withAdditions', () => {
-  // @proves S1-20
   test('adds missing settings, keeps existing values, and does not duplicate list entries', () => {
     const fragments = [
       { machine: { kernel: { modules: [{ name: 'zfs', parameters: ['a=1'] }, { name: 'drbd' }] } } },

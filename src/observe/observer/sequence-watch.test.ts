@@ -27,7 +27,6 @@ const service = (name: string, state: string, message: string): EventPayload => 
   health: 'unknown',
 });
 
-// @proves F1-30
 test.each([
   ["a failed task's error", [failed('no space left')], 'no space left'],
   [

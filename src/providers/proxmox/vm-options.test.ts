@@ -24,7 +24,6 @@ async function optionsOf(node: string, vm?: string): Promise<VmOptions> {
   return vmOptions(wish);
 }
 
-// @proves S2-22 S2-3
 test('a nocloud VM gets q35, UEFI without pre-enrolled keys, a virtio NIC, its address at first boot, and boots disk before ISO', async () => {
   expect(await optionsOf('platform: nocloud\n    address: 10.0.4.101')).toEqual({
     name: 'cp-1',

@@ -39,7 +39,6 @@ const documentsOf = (spec: NodeSpec, vip?: string) => linkDocuments(desiredLinks
 const interfacesOf = (spec: NodeSpec, vip?: string) => legacyInterfaces(desiredLinks(spec, vip));
 
 describe('links of a node', () => {
-  // @proves S4-8 S3-20
   it('chooses the link by MAC, gives it the address and the gateway, and no DHCP', () => {
     expect(documentsOf(node({}), '10.0.4.100')).toEqual([
       {
@@ -60,7 +59,6 @@ describe('links of a node', () => {
     ]);
   });
 
-  // @proves S4-11
   it('sets `dhcp: false` in the legacy format, or DHCP would stay on alongside the static address', () => {
     expect(interfacesOf(node({}))[0]).toEqual({
       deviceSelector: { hardwareAddr: '00:23:24:aa:bb:01' },
@@ -162,7 +160,6 @@ describe('ports of bonds and bridges', () => {
     },
   };
 
-  // @proves S4-8
   it('each get an alias by MAC, and the bond that includes the node’s MAC gets the address', () => {
     expect(documentsOf(node({ links: [bond] }))).toMatchObject([
       {
@@ -224,7 +221,6 @@ describe('ports of bonds and bridges', () => {
 });
 
 describe('placement of the node’s address, gateway and VIP', () => {
-  // @proves S4-8
   it('puts address, gateway and VIP on the VLAN named by `link`, and not on its parent', () => {
     const trunk: Link = { ...plainLink, name: 'lan', mac: '00:23:24:aa:bb:01', vlans: [{ vlanId: 20 }] };
     const spec = node({ link: 'lan.20', links: [trunk] });

@@ -75,7 +75,6 @@ describe.each(TALOS)('on Talos %s', (talos) => {
 });
 
 describe('tailscale', () => {
-  // @proves S1-9 S1-11
   test('`routes: cluster` advertises the pod and service ranges', async () => {
     const own = await render('  tailscale: { authKey: { env: A }, routes: cluster }\n');
     expect(environment(own)).toEqual([
@@ -86,7 +85,6 @@ describe('tailscale', () => {
     ]);
   });
 
-  // @proves S1-10
   test('any environment variable can be set, as text or as a secret reference', async () => {
     const options =
       '{ authKey: { env: A }, hostname: ts, loginServer: "https://hs.example", tags: [tag:a, tag:b], acceptRoutes: true, acceptDNS: false, port: 41641, environment: { TS_SOCKS5_SERVER: ":1055", TS_AUTH_ONCE: false, TS_ID_TOKEN: { env: B } }, nodes: [cp-1] }';
@@ -133,7 +131,6 @@ describe('tailscale', () => {
   });
 });
 
-// @proves S3-14
 test('the default runtime is set in a containerd config fragment, in the format of the Talos version', async () => {
   const toml = '[plugins."io.containerd.cri.v1.runtime".containerd]\ndefault_runtime_name = "nvidia"\n';
   const older = await render('  nvidia: { default: true }\n');
@@ -145,7 +142,6 @@ test('the default runtime is set in a containerd config fragment, in the format 
   expect(newer.documents.find(({ kind }) => kind === 'CRICustomizationConfig')?.value).toMatchObject({ content: toml });
 });
 
-// @proves S3-17
 test('Longhorn’s folder is mounted into the kubelet, unless the node has a Longhorn volume', async () => {
   const mounts = ({ documents }: RenderedNode): string => JSON.stringify(documents[0]?.value['machine']);
 
@@ -154,7 +150,6 @@ test('Longhorn’s folder is mounted into the kubelet, unless the node has a Lon
   expect(mounts(await render('  longhorn: true\n', { extra: volumes }))).not.toContain('/var/lib/longhorn');
 });
 
-// @proves F3-20
 test('the node’s volume becomes Longhorn’s disk through a single annotation, which Longhorn applies in full or not at all', async () => {
   const volumes = 'volumes: { EPHEMERAL: { maxSize: 50GB }, longhorn: { size: 100GB, disk: nvme } }\n';
   const list = '[{"path":"/var/mnt/longhorn","allowScheduling":true}]';
@@ -189,7 +184,6 @@ test('Longhorn’s v2 engine gets the raw volume as a block disk', async () => {
 describe.each(TALOS)('a feature’s Kubernetes objects on Talos %s', (talos) => {
   const feature = '  kata: { nodes: [w-1] }\n';
 
-  // @proves S1-1
   test('control planes get the RuntimeClass, which schedules pods on the nodes that have the runtime', async () => {
     const plane = await render(feature, { talos });
     const worker = await render(feature, { talos, node: 'w-1' });
@@ -212,7 +206,6 @@ describe.each(TALOS)('a feature’s Kubernetes objects on Talos %s', (talos) => 
   });
 });
 
-// @proves S1-38
 test('Firecracker’s containerd settings are held back during bring-up, and later merged with those of other features', async () => {
   const features = '  kata-firecracker: { snapshotter: blockfile }\n  spegel: true\n';
   const { config: first } = await render(features);

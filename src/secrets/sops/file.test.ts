@@ -43,7 +43,6 @@ flow: {n: 1, on: [true, 2.50, 0x1f, 2024-01-01]}
 `;
 
 describe('encrypting', () => {
-  // @proves S3-11
   test('leaves no value or comment in plaintext, and keeps the line order', async () => {
     const encrypted = await encryptSops(SAMPLE, { recipients: [alice.recipient] }, context);
 

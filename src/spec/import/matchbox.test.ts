@@ -30,7 +30,6 @@ function folder(group: string, profile: object = PROFILE): Parameters<typeof rea
 
 const GROUP = JSON.stringify({ id: 'cp-1', profile: 'cp-1', selector: { mac: '00-23-24-00-00-01' } });
 
-// @proves S4-15 S4-20
 test('a group becomes a machine with its kernel’s Talos version and its non-default kernel arguments', () => {
   const { machines, notes } = readMatchbox(folder(GROUP));
 
@@ -52,7 +51,6 @@ test('a group becomes a machine with its kernel’s Talos version and its non-de
   ]);
 });
 
-// @proves S4-16
 test('comments in JSON are stripped, with a note on how matchbox treats them', () => {
   const commented = `{
   # the first control plane
@@ -72,7 +70,6 @@ test('comments in JSON are stripped, with a note on how matchbox treats them', (
   );
 });
 
-// @proves S4-17
 test('the file name overrides a different id, and the mismatch is reported', () => {
   const { machines, notes } = readMatchbox(folder(GROUP.replace('"id":"cp-1"', '"id":"cp-1.1"')));
 

@@ -16,7 +16,6 @@ function rules(findings: readonly Finding[]): readonly string[] {
   return findings.map(({ severity, rule }) => `${severity} ${rule}`);
 }
 
-// @proves S0-48
 test('a USB drive that boots first and does not halt an installed machine gets a warning that names the version skew', async () => {
   const removed = 'image: { kernelArgs: [-talos.halt_if_installed] }';
 
@@ -32,7 +31,6 @@ test('a USB drive that boots first and does not halt an installed machine gets a
   expect(await lintNode(`boot: { primary: disk, backup: usb }, ${removed}`)).toEqual([]);
 });
 
-// @proves S0-46
 test('a USB drive may have a different patch release, but an older minor is a notice', async () => {
   expect(await lintNode('boot: { primary: usb, media: { talos: v1.13.4 } }')).toEqual([]);
   expect(rules(await lintNode('boot: { primary: usb, media: { talos: v1.12.4 } }'))).toEqual([
@@ -43,7 +41,6 @@ test('a USB drive may have a different patch release, but an older minor is a no
   );
 });
 
-// @proves S0-47
 test.each([
   ['primary: pxe, backup: usb', 'notice boot-without-server'],
   ['primary: usb, backup: usb', 'warning boot-backup-same'],
@@ -52,7 +49,6 @@ test.each([
   expect(rules(await lintNode(`boot: { ${policy} }`))).toEqual([expected]);
 });
 
-// @proves S4-59
 test('`persistent` requires network boot', async () => {
   const server = 'server: "http://10.0.4.2:8080"';
 
@@ -61,7 +57,6 @@ test('`persistent` requires network boot', async () => {
     expect(rules(await lintNode(`boot: { ${policy} }`))).toEqual(['error boot-persistent-medium']);
 });
 
-// @proves S0-47
 test('`primary`, `backup` and `server` are loaded into the model, and invalid values are errors', async () => {
   const { cluster } = await load(
     spoiled([

@@ -29,7 +29,6 @@ describe('endpoint and VIP', () => {
     ]);
   });
 
-  // @proves S4-7
   test('an endpoint that no node or VIP serves is a warning, unless it is marked `outside`', async () => {
     const nobody = await lint(['https://10.0.4.100:6443', 'https://10.0.4.99:6443']);
     expect(places(nobody)).toEqual(['warning endpoint-host-unknown 3:11']);
@@ -58,7 +57,6 @@ describe('endpoint and VIP', () => {
     expect(rules(await lint(other, withoutVip))).toEqual(['warning endpoint-host-unknown']);
   });
 
-  // @proves S2-39
   test.each([
     '{ apiVersion: v1alpha1, kind: Layer2VIPConfig, name: 10.0.4.99, link: tailscale0 }',
     'machine: { network: { interfaces: [{ interface: tailscale0, vip: { ip: 10.0.4.99 } }] } }',
@@ -77,7 +75,6 @@ describe('endpoint and VIP', () => {
     );
   });
 
-  // @proves F1-5
   test('an endpoint that is reachable only on a tailnet is a warning', async () => {
     expect(
       rules(

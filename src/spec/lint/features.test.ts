@@ -42,7 +42,6 @@ describe('names and options', () => {
   });
 });
 
-// @proves S1-9
 describe('an extension service and its config document need each other', () => {
   test('the extension without a document is an error, and the feature provides both', async () => {
     expect((await lintWith('image: { extensions: [tailscale] }\n')).map(({ rule }) => rule)).toContain(
@@ -89,7 +88,6 @@ describe('order', () => {
 });
 
 describe('feature-specific checks', () => {
-  // @proves S1-11
   test('routes that cover only some of the cluster’s ranges are a warning', async () => {
     expect(places(await lintWith(feature(', routes: [10.244.0.0/16]')))).toEqual(['warning ts-routes-part 15:56']);
     expect(await lintWith(feature(', routes: [10.244.0.0/16, 10.96.0.0/12]'))).toEqual([]);
@@ -109,7 +107,6 @@ describe('feature-specific checks', () => {
     ]);
   });
 
-  // @proves S1-16
   test('`authOnce: false` is a warning, because the key is then used at every start', async () => {
     expect((await lintWith(feature(', authOnce: false'))).map(({ rule }) => rule)).toEqual(['ts-auth-once']);
   });

@@ -5,7 +5,6 @@ import { vipOfTalos } from '../vip.ts';
 
 const withFeature = (options: string, text = SOUND): string => `${text}features: { kube-vip: ${options} }\n`;
 
-// @proves S2-58
 test.each([
   ['v1.11.6', 'v1.34.3'],
   ['v1.13.9', 'v1.36.3'],
@@ -44,7 +43,6 @@ test('the VIP stays excluded if the tailscale feature is also enabled', async ()
   expect(findings.filter(({ severity }) => severity === 'error')).toEqual([]);
 });
 
-// @proves S2-39
 test.each([
   ['a link of a tailnet', withFeature('{ link: tailscale0 }'), /tailscale0, a tunnel without layer 2/],
   ['one control plane alone', withFeature('{ nodes: [cp-1] }'), /`cp-2`, `cp-3` could mistake the VIP/],
@@ -57,7 +55,6 @@ test.each([
   ]);
 });
 
-// @proves S2-58
 test('with kube-vip, a Talos VIP in a patch is an error at its position', async () => {
   const patch = 'patches: [{ apiVersion: v1alpha1, kind: Layer2VIPConfig, name: 10.0.4.100, link: primary }]\n';
   const { findings } = await load(withFeature('true') + patch);

@@ -31,7 +31,6 @@ describe('the installer', () => {
   const image = (platform: string, tag = 'v1.13.9'): string =>
     `  - machine: { install: { image: "factory.talos.dev/${platform}-installer/376567988ad370138ad8b2698212367b8edcb69b5fd68c80be1f2ec7d603b4ba:${tag}" } }\n`;
 
-  // @proves S0-23
   test('is checked in the final config, so a later patch can correct an earlier one', async () => {
     expect(places(await lintWith(`patches:\n${image('nocloud')}`))).toEqual(['warning platform-mismatch 16:27']);
     expect(await lintWith(`patches:\n${image('nocloud', 'v1.12.0')}${image('metal')}`)).toEqual([]);

@@ -24,7 +24,6 @@ describe('versions', () => {
     expect(rules(await lint(['v1.13.9', 'v1.9.1'], ['v1.36.3', 'v1.32.1']))).toEqual(['error talos-too-old']);
   });
 
-  // @proves F1-20
   test('nodes may have different Talos versions', async () => {
     expect(await lint(['w-1: { role: worker', 'w-1: { talos: v1.13.8, role: worker'])).toEqual([]);
   });
@@ -42,7 +41,6 @@ describe('versions', () => {
     expect(await lint(behind('v1.33.1'))).toEqual([]);
   });
 
-  // @proves F3-3
   test('an installer tag that differs from the Talos version is an error, in the spec and in a patch', async () => {
     expect(places(await lintWith('image: { installer: "ghcr.io/siderolabs/installer:v1.13.0" }\n'))).toEqual([
       'error installer-tag-differs 15:21',
@@ -57,7 +55,6 @@ describe('versions', () => {
     expect(await lintWith('image: { installer: "ghcr.io/siderolabs/installer:v1.13.9" }\n')).toEqual([]);
   });
 
-  // @proves S0-23
   test('an installer for another platform is a warning', async () => {
     expect(
       rules(
@@ -71,7 +68,6 @@ describe('versions', () => {
 });
 
 describe('image', () => {
-  // @proves S0-9 S0-10
   test('an obsolete extension name is mapped to the new name, and an unknown name gets suggestions', async () => {
     const findings = await lint([
       'w-1: { role: worker',

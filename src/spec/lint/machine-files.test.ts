@@ -3,7 +3,6 @@ import { lintWith, rules } from '../../../test/support/linted.ts';
 
 const writes = (file: string): string => `patches:\n  - machine: { files: [{ ${file}, content: x }] }\n`;
 
-// @proves F1-45
 test.each([
   ['path: /etc/motd, op: create', 'error file-outside-var'],
   ['path: /var/a', 'error file-operation'],

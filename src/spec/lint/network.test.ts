@@ -5,7 +5,6 @@ import { lint, lintWith, rules, type Edit } from '../../../test/support/linted.t
 describe('the effective network', () => {
   const W1 = 'w-1: { role: worker, address: 10.0.4.111, mac: "00:23:24:00:00:11"';
 
-  // @proves S4-11
   test('a static address and DHCP in the same entry are only a warning, because both were requested', async () => {
     const asked =
       'w-1: { role: worker, address: 10.0.4.111, links: [{ mac: "00:23:24:00:00:11", addresses: [10.0.4.111/24], dhcp: true }], mac: "00:23:24:00:00:11"';
@@ -16,7 +15,6 @@ describe('the effective network', () => {
     expect(rules(await lintWith(patched))).toEqual(['warning static-beside-dhcp']);
   });
 
-  // @proves S4-11
   test('a static address together with DHCP is a warning, wherever each is set', async () => {
     const bySelector =
       'patches:\n  - machine: { network: { interfaces: [{ deviceSelector: { physical: true }, dhcp: true }] } }\n';
@@ -71,7 +69,6 @@ describe('the effective network', () => {
     expect(findings.map((finding) => finding.message)).toContain(message);
   });
 
-  // @proves F0-8 F1-40
   test('a link without address or DHCP is an error if it has a VIP, or if it has an MTU and no other link has an address', async () => {
     const vip = 'patches:\n  - machine: { network: { interfaces: [{ interface: enp9s0, vip: { ip: 10.0.4.99 } }] } }\n';
     // The nodes have an address on a card selected by MAC, and that card may be enp9s0.
@@ -100,7 +97,6 @@ describe('the effective network', () => {
     expect(await lint([W1, onPrimary])).toEqual([]);
   });
 
-  // @proves F0-8
   test('a VIP document leaves default DHCP on, and platforms other than metal may supply addresses themselves', async () => {
     const CP1 = 'cp-1: { role: controlplane, address: 10.0.4.101';
     const leased = CP1.replace('10.0.4.101', '{ reserved: 10.0.4.101 }');
@@ -128,7 +124,6 @@ describe('the effective network', () => {
     expect(await lint(second('{ network: 10.7.0.1/32 }, { network: 10.8.0.0/16, gateway: 10.7.0.1 }'))).toEqual([]);
   });
 
-  // @proves F1-1
   test('a LAN that sorts after 100.64.0.0/10 is a warning, because etcd and the kubelet would pick the tailnet address', async () => {
     const tailscale =
       'image: { extensions: [tailscale] }\npatches:\n  - { apiVersion: v1alpha1, kind: ExtensionServiceConfig, name: tailscale, environment: [TS_HOSTNAME=a] }\n';
@@ -162,8 +157,6 @@ describe('the effective network', () => {
     expect(rules(await lint(...legacy))).toEqual(['error vip-on-worker']);
   });
 
-  // @proves S4-8
-  // @proves F3-11
   test('eth0 is reported as unlikely to exist without net.ifnames=0, and other link names as unstable', async () => {
     const named = (link: string): Edit => [
       W1,
@@ -180,7 +173,6 @@ describe('the effective network', () => {
     expect(rules(await lint([from, to.replace('{', '{ platform: nocloud,')]))).toEqual(['notice link-pinned-by-name']);
   });
 
-  // @proves F4-6
   test('overlapping node, pod and service ranges are a warning', async () => {
     expect(places(await lint(['subnet: 10.0.4.0/24', 'subnet: 10.0.0.0/9']))).toEqual(['warning ranges-overlap 7:11']);
     expect(rules(await lint(['address: 10.0.4.111', 'address: 10.0.4.111/9']))).toEqual(['warning ranges-overlap']);
@@ -200,7 +192,6 @@ describe('the effective network', () => {
     expect(await lint([W1, `${linked[1]}, patches: [${alias}]`])).toEqual([]);
   });
 
-  // @proves F2-6
   test('a network with host bits is reported, in ranges and in advertised routes', async () => {
     expect(places(await lint(['subnet: 10.0.4.0/24', 'subnet: 10.0.4.7/24']))).toEqual(['warning host-bits 7:11']);
 
@@ -211,7 +202,6 @@ describe('the effective network', () => {
     expect(findings[0]?.message).toBe('10.0.3.4/28 has host bits set: the network is 10.0.3.0/28');
   });
 
-  // @proves F1-1
   test('etcd or the kubelet on the tailnet is a warning', async () => {
     const etcd = 'patches:\n  - cluster: { etcd: { advertisedSubnets: [100.64.0.0/10] } }\n';
     expect(places(await lintWith(etcd))).toEqual(['warning depends-on-extension 16:24']);
@@ -223,7 +213,6 @@ describe('the effective network', () => {
     expect(await lintWith(lan)).toEqual([]);
   });
 
-  // @proves F1-7
   test('with Tailscale, a LAN inside 100.64.0.0/10 must be set as the subnet of etcd and the kubelet', async () => {
     const text = SOUND.replaceAll('10.0.4.', '100.64.4.');
     expect(rules((await load(text)).findings)).toEqual(['warning lan-in-cgnat']);
@@ -239,7 +228,6 @@ describe('the effective network', () => {
     expect(rules((await load(declared)).findings)).toContain('warning lan-in-cgnat');
   });
 
-  // @proves F1-6
   test('on a control plane, MagicDNS is a warning as the first resolver, an error as the only one, and fine as the last', async () => {
     const dns = (list: string): string => `patches:\n  - machine: { network: { nameservers: ${list} } }\n`;
 
@@ -250,7 +238,6 @@ describe('the effective network', () => {
     ]);
   });
 
-  // @proves F2-17
   test('KubeSpan needs discovery', async () => {
     expect(places(await lint(['  vip:', '  kubeSpan: true\n  discovery: false\n  cni: none\n  vip:']))).toEqual([
       'error kubespan-without-discovery 9:13',
@@ -258,7 +245,6 @@ describe('the effective network', () => {
     expect(await lint(['  vip:', '  kubeSpan: true\n  cni: none\n  vip:'])).toEqual([]);
   });
 
-  // @proves F2-7
   test('a CNI that replaces kube-proxy needs KubePrism, and flannel needs kube-proxy', async () => {
     expect(rules(await lint(['  vip:', '  cni: none\n  kubeProxy: false\n  kubePrism: false\n  vip:']))).toEqual([
       'warning kubeprism-off',

@@ -3,7 +3,6 @@ import { SOUND, load, places } from '../../../test/support/cluster-file.ts';
 import { lint, lintWith, rules } from '../../../test/support/linted.ts';
 
 describe('patches', () => {
-  // @proves F1-18
   test('the same path twice in machine.files is an error that names both places', async () => {
     const findings = await lintWith(`patches:
   - machine: { files: [{ path: /etc/cri/conf.d/20-customization.part, content: a, op: create }] }
@@ -14,7 +13,6 @@ describe('patches', () => {
     expect(findings[0]?.message).toContain('cluster.yaml:16');
   });
 
-  // @proves F1-19
   test('etcd arguments that differ between members are a warning', async () => {
     const findings = await lint([
       'cp-2: { role: controlplane',
@@ -41,7 +39,6 @@ describe('patches', () => {
     ]);
   });
 
-  // @proves S4-12
   test('a hostname in a patch is an error if it differs from the node name', async () => {
     expect(rules(await lintWith('patches:\n  - machine: { network: { hostname: other } }\n'))).toContain(
       'error hostname-in-patch',
@@ -53,7 +50,6 @@ describe('patches', () => {
     ).toContain('error hostname-in-patch');
   });
 
-  // @proves S1-13
   test('an unfilled placeholder is an error, but a script may use shell variables', async () => {
     const named =
       'patches:\n  - { apiVersion: v1alpha1, kind: ExtensionServiceConfig, name: tailscale, environment: ["TS_AUTHKEY=${TAILSCALE_AUTHKEY}"] }\nimage: { extensions: [tailscale] }\n';
@@ -64,7 +60,6 @@ describe('patches', () => {
     expect(await lintWith(script)).toEqual([]);
   });
 
-  // @proves F0-18
   test('a partial evictionHard is a warning', async () => {
     expect(
       rules(
@@ -194,7 +189,6 @@ describe('references', () => {
     ).toContain('warning hardware-on-vm');
   });
 
-  // @proves S2-7
   test('the image’s guest agent and the VM’s agent device need each other', async () => {
     const vm = async (agent: boolean, hardware: string): Promise<readonly string[]> =>
       rules(
@@ -210,7 +204,6 @@ describe('references', () => {
     expect(await vm(false, 'qemu')).toEqual(['error guest-agent']);
   });
 
-  // @proves S2-23
   test('the Proxmox key `ipconfig0` gets a hint about which image reads it', async () => {
     const findings = await lint([
       'w-1: { role: worker',
@@ -221,7 +214,6 @@ describe('references', () => {
     expect(finding?.hint).toMatch(/the metal image ignores it .* the nocloud image reads .*`address:`/);
   });
 
-  // @proves S1-2
   test('`packages` is rejected with a hint that lists the equivalent extensions', async () => {
     const findings = await lintWith('packages: [open-iscsi, nfs-common, htop]\n');
 

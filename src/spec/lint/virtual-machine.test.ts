@@ -29,7 +29,6 @@ describe('VMs that Ichor creates', () => {
     expect(finding?.message).toContain('`node`, `memory`, `disk`, `token`');
   });
 
-  // @proves S2-18
   test('a plaintext token is an error that hides the token, and an http:// URL is rejected', async () => {
     const asText = await lintVm(WHOLE.replace('{ env: T }', '"root@pam!x=0123-secret"'));
     const inClear = await lintVm(WHOLE.replace('https:', 'http:'));
@@ -39,7 +38,6 @@ describe('VMs that Ichor creates', () => {
     expect(inClear[0]?.message).toContain('https://HOST:8006');
   });
 
-  // @proves S2-23
   test('the platform is checked, because a metal image does not get its address from Proxmox', async () => {
     expect(rules(await lintVm(WHOLE, 'platform: metal'))).toEqual(['warning vm-platform']);
     expect(rules(await lintVm(WHOLE, 'platform: aws'))).toContain('error vm-platform');
@@ -81,7 +79,6 @@ test('without an API URL, Ichor creates no VM and `check` gives only a notice, b
   expect(findings[0]?.message).toContain('does not create or change a virtual machine for vm-1');
 });
 
-// @proves F2-10
 test.each([
   ['cpu: kvm64', 'warning vm-cpu'],
   ['memory: 512MiB', 'error vm-memory'],

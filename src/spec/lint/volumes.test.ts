@@ -9,11 +9,8 @@ describe('volumes', () => {
   ];
 
   test.each([
-    // @proves F1-26
     ['by kernel name', '/dev/nvme1n1', 'notice volume-disk-by-name'],
-    // @proves F1-26
     ['by an expression over its path', `{ match: "disk.dev_path == '/dev/sdb'" }`, 'notice volume-disk-by-name'],
-    // @proves F3-18
     ['by a transport that no disk has', `{ match: "disk.transport == 'scsi'" }`, 'warning volume-disk-never'],
   ])('are reported if they select their disk %s', async (_name, disk, rule) => {
     expect(rules(await lint(volumes(disk)))).toEqual([rule]);
@@ -53,7 +50,6 @@ describe('volumes', () => {
     ]);
   });
 
-  // @proves F1-26
   test('declared in a patch are checked too', async () => {
     const findings = await lintWith(
       [
@@ -115,7 +111,6 @@ describe('install', () => {
     ).toEqual(rule === undefined ? [] : [rule]);
   });
 
-  // @proves S4-78
   test('kernel arguments in machine.install are an error where Talos ignores them', async () => {
     const patch = 'patches:\n  - machine: { install: { extraKernelArgs: [quiet] } }\n';
 
@@ -126,7 +121,6 @@ describe('install', () => {
     expect((await load(spoiled(['v1.13.9', 'v1.11.6'], ['v1.36.3', 'v1.34.1']) + patch)).findings).toEqual([]);
   });
 
-  // @proves S1-8 F3-4
   test('extensions set in machine.install or through a file are reported as having no effect', async () => {
     const findings = await lintWith(
       'patches:\n  - machine:\n      install: { extensions: [{ image: ghcr.io/siderolabs/tailscale:1.94.1 }] }\n      files: [{ path: /var/lib/extensions/enabled_extensions, op: create, content: x }]\n',

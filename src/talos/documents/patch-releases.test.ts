@@ -32,7 +32,6 @@ test("a config patch is read by the rules of the node's exact Talos release", ()
   expect(() => patched('v1.13.5')).toThrow(/a single string in this patch release/);
 });
 
-// @proves F0-14
 test.each([
   'd_qos_memory_full_total[System] > 1.0',
   'multiply_qos_vectors(qos_memory_full_avg10, {System: 1.0}) > 5.0',
@@ -44,7 +43,6 @@ test.each([
   expect(errors('v1.12.2')).toEqual([]);
 });
 
-// @proves F0-14
 test('802.3ad bonds without delays get warnings from 1.12.3 on', () => {
   const text = 'apiVersion: v1alpha1\nkind: BondConfig\nname: bond0\nlinks: [eth0]\nbondMode: 802.3ad\n';
   const warnings = (talos: string) => validateConfig(text, { talos, mode: 'metal' }).warnings.length;

@@ -21,7 +21,6 @@ function expected(minor: TalosMinor, name: string, file: string): string {
 for (const minor of TALOS_MINORS) {
   const names = readdirSync(new URL(`${minor}/`, fixtures));
 
-  // @proves S4-4
   test(`control plane and worker configs match the output of Talos ${minor} byte for byte`, () => {
     const wrong = names.filter((name) => {
       const { input } = inputOf(minor, name);

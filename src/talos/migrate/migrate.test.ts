@@ -28,7 +28,6 @@ kind: UserVolumeConfig
 name:   data   # odd spacing
 `;
 
-// @proves S4-12
 test('a hostname moves into a document with auto off, with its comments, and nothing else is touched', () => {
   const { changes, text } = migrateConfig(PATCH, { from: 'v1.11.6', to: 'v1.12.11' });
 

@@ -130,7 +130,6 @@ test('a patch error describes the problem without quoting the value', () => {
   );
 });
 
-// @proves F4-2
 test('a JSON patch is refused if earlier patches added documents, and the error names those patches', () => {
   const config = 'version: v1alpha1\nmachine:\n    type: worker\n';
   const json = '[{"op": "replace", "path": "/machine/type", "value": "controlplane"}]';

@@ -50,13 +50,11 @@ test.each(ACCEPTED)('reading $name and writing it again gives the same id', ({ i
   expect(schematicId(parseSchematic(input)).id).toBe(id);
 });
 
-// @proves S0-4
 test('the vanilla schematic has its known id', () => {
   expect(schematicId({}).id).toBe(VANILLA_SCHEMATIC_ID);
   expect(isSchematicId(VANILLA_SCHEMATIC_ID)).toBe(true);
 });
 
-// @proves F2-4
 test('an unknown key such as configPatches is an error that gives its location and the valid keys', () => {
   expect(() => schematicId('customization:\n  configPatches: [a]\n')).toThrow(
     /line 2.*unknown key "configPatches" in customization/,

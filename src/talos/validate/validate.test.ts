@@ -53,7 +53,6 @@ test('for a Talos newer than the tables, unknown kinds and keys are notices, not
   expect(known.load).toHaveLength(2);
 });
 
-// @proves S4-12
 test('a hostname in v1alpha1 conflicts with a HostnameConfig', () => {
   const text = `${WORKER.replace('  install', '  network: {hostname: a}\n  install')}---\napiVersion: v1alpha1\nkind: HostnameConfig\nauto: stable\n`;
 
@@ -64,7 +63,6 @@ test('a hostname in v1alpha1 conflicts with a HostnameConfig', () => {
   ]);
 });
 
-// @proves S4-78
 test('kernel arguments together with grubUseUKICmdline are refused from 1.12 on', () => {
   const text = WORKER.replace('{disk: /dev/sda}', '{disk: /dev/sda, extraKernelArgs: [a=b], grubUseUKICmdline: true}');
 

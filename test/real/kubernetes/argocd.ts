@@ -14,7 +14,6 @@ const manifest = resolve('test/fixtures/manifests/argocd.yaml');
 
 export function describeArgoCd(session: KubernetesSession | undefined): void {
   describe.skipIf(session === undefined)("a manifest in the shape of Argo CD's", () => {
-    // @proves S2-60 S4-46
     test('is taken with all that Ichor adds, runs, and waits for its first sync', async () => {
       if (session === undefined) return;
       await registerNode(session.objects, 'w-1');

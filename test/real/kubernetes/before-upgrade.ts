@@ -63,7 +63,6 @@ export function describeBeforeUpgrade(session: KubernetesSession): void {
         if (['slow', 'lost'].includes(name)) await objects.remove({ ...NODES, name }, uid);
     });
 
-    // @proves S1-25
     test('a budget that would block is named before, and a workload without another replica', async () => {
       const budget = (minAvailable: number) =>
         write('policy/v1', 'PodDisruptionBudget', 'db', {
@@ -117,7 +116,6 @@ export function describeBeforeUpgrade(session: KubernetesSession): void {
       expect(found).toMatchObject({ value: [{ names: ['upgrade/old (by test)'], successor: 'v2' }] });
     });
 
-    // @proves S1-25
     test('a drain waits for a pod that takes its whole grace period, and its workload is missed until it is back', async () => {
       const before = await shape();
       const startedAt = performance.now();

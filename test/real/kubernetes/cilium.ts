@@ -46,7 +46,6 @@ export function describeCilium(parts: CiliumParts | undefined): void {
       rmSync(folder, { recursive: true });
     });
 
-    // @proves S2-5
     test('is taken with the values for Talos, runs on every node, and stays as it is when it is applied again', async () => {
       const cluster = await loadSound(spoiled(['  vip:', '  kubeProxy: false\n  cni: cilium\n  vip:']));
       const wanted = fromRepository(recipeOf(cluster), published.url);
@@ -65,7 +64,6 @@ export function describeCilium(parts: CiliumParts | undefined): void {
       expect(text).toContain('{"name":"KUBERNETES_SERVICE_PORT","value":"7445"}');
     });
 
-    // @proves F3-15
     test('is installed as Git holds it, and Helm, as Flux runs it, takes it over without a restart of the agents', async () => {
       await removeFrom(session, 'cni', sources);
       const wants = `cni: { cilium: { version: "1.0.0", values: { cluster: { name: file } } } }`;

@@ -18,7 +18,6 @@ interface Written {
 
 export function describeDrain(session: KubernetesSession | undefined): void {
   describe.skipIf(session === undefined)('a drain', () => {
-    // @proves S1-25
     test('moves every replica to the other node, and never more at once than the budget spares', async () => {
       if (session === undefined) throw new Error('there is no cluster');
       const { objects } = session;

@@ -9,7 +9,6 @@ import { installOn } from './install.ts';
 
 export function describeKubeVip(session: KubernetesSession | undefined): void {
   describe.skipIf(session === undefined)('kube-vip in a real cluster', () => {
-    // @proves S2-39
     test('is taken as it is written, and goes without a trace', async () => {
       if (session === undefined) throw new Error('there is no cluster');
       const cluster = await loadSound(`${SOUND}features: { kube-vip: { install: true, link: eth1 } }\n`);

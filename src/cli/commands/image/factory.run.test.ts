@@ -48,7 +48,6 @@ describe('ichor image and ichor explain', () => {
     folder.remove();
   });
 
-  // @proves S1-9 S1-46 S1-48
   it('lists the extensions and kernel arguments that hardware and features add to the schematic', async () => {
     const { code, stdout } = await folder.run(['image', 'list', '--output', 'json']);
 
@@ -62,7 +61,6 @@ describe('ichor image and ichor explain', () => {
     expect(worker.installer).toBe(`${base.replace('http://', '')}/metal-installer/${worker.schematicId}:v1.13.9`);
   });
 
-  // @proves S0-61
   it('prints every URL as JSON for other tools', async () => {
     const { stdout } = await folder.run(['image', 'urls', '--node', 'w-1', '--output', 'json']);
     const [{ schematicId, urls }] = JSON.parse(stdout).nodes;
@@ -98,7 +96,6 @@ describe('ichor image and ichor explain', () => {
     expect(stdout).toMatch(/kernel argument amd_iommu=off: .*\(hardware amd-strix-halo\)/);
   });
 
-  // @proves S0-7 S1-19
   it('submits the schematic to the factory, downloads its ISO once, and then uses the cache', async () => {
     const first = await folder.run(['image', 'download', 'w-1', '--output', 'json']);
     expect(first.stderr + first.stdout).toContain('sha256');
@@ -115,7 +112,6 @@ describe('ichor image and ichor explain', () => {
     expect(JSON.parse(second.stdout)).toMatchObject({ path, wasCached: true });
   });
 
-  // @proves S0-4
   it('explains a schematic that only the factory knows', async () => {
     const listed = JSON.parse((await folder.run(['image', 'list', '--node', 'w-1', '--output', 'json'])).stdout);
     const [{ schematicId }] = listed.nodes;
@@ -150,7 +146,6 @@ describe('ichor image and ichor explain', () => {
     expect(await folder.run(['explain', 'qqqqqqqqqqqq'])).toMatchObject({ code: 1, stdout: '' });
   });
 
-  // @proves S1-11
   it('traces a value to the line that set it, without opening a secret', async () => {
     const { code, stdout, stderr } = await folder.run(['explain', 'w-1', 'ExtensionServiceConfig.environment']);
 
@@ -160,7 +155,6 @@ describe('ichor image and ichor explain', () => {
     expect(stderr).toContain('Sample values are used for the secrets tailscale.authKey');
   });
 
-  // @proves S1-13 S1-15
   it('a Tailscale key that is a placeholder or of the wrong kind ends the run, and is not printed', async () => {
     await folder.run([...GENERATE_QUICKLY, '--to', 'secrets.yaml']);
     writeFileSync(folder.path('keyed.yaml'), `${spec(base)}secrets: secrets.yaml\n`);

@@ -73,7 +73,6 @@ beforeAll(async () => {
   listed = new Map((await nodesOf<ListedNode>('list')).map((one) => [one.node, one]));
 });
 
-// @proves S0-1 S0-16
 it('virtual machines, AMD and Intel nodes have schematics of their own, with their agent or microcode', () => {
   const names = ['cp-1', 'amd-1', 'intel-1'];
 
@@ -85,33 +84,27 @@ it('virtual machines, AMD and Intel nodes have schematics of their own, with the
   expect(new Set(names.map((name) => listed.get(name)?.schematicId)).size).toBe(3);
 });
 
-// @proves S0-5
 it('an extension with and without its prefix makes the same schematic', () => {
   expect(listed.get('intel-1')?.schematicId).toBe(listed.get('intel-2')?.schematicId);
 });
 
-// @proves S0-11
 it('the hardware profiles of two AMD chips give the same extensions', () => {
   expect(listed.get('amd-2')?.extensions).toEqual(listed.get('amd-1')?.extensions);
 });
 
-// @proves S0-14
 it("a cluster-wide kernel argument is in every node's schematic", () => {
   for (const { kernelArgs } of listed.values()) expect(kernelArgs).toContain('net.ifnames=0');
 });
 
-// @proves S0-41
 it('installers come from the public factory, or from the one that the node names', () => {
   expect(listed.get('amd-1')?.installer).toMatch(/^factory\.talos\.dev\/metal-installer\//);
   expect(listed.get('intel-2')?.installer).toMatch(/^factory\.nas\.example\/metal-installer\//);
 });
 
-// @proves F1-20
 it('a node may have a Talos version of its own', () => {
   expect([listed.get('cp-1')?.talos, listed.get('amd-1')?.talos]).toEqual(['v1.13.8', 'v1.13.9']);
 });
 
-// @proves S0-17 S0-18 S0-19 S0-20
 it('every URL has the schematic, the version and the platform of its node', async () => {
   const nodes = await nodesOf<{ readonly urls: Readonly<Record<string, string>> }>('urls', '-n', 'cp-1,intel-1');
   const [vm, metal] = ['cp-1', 'intel-1'].map((name) => listed.get(name)?.schematicId);
@@ -131,7 +124,6 @@ it('every URL has the schematic, the version and the platform of its node', asyn
   ]);
 });
 
-// @proves S3-5
 it("`image urls --node` prints that node's installer, even if a patch sets it", async () => {
   const installers = await Promise.all(
     ['amd-1', 'own-1'].map((name) =>
@@ -145,7 +137,6 @@ it("`image urls --node` prints that node's installer, even if a patch sets it", 
   ]);
 });
 
-// @proves S0-15 S0-44 S0-45
 it('explain shows the final kernel command line, and describes the first boot', async () => {
   const [explained] = await nodesOf<{
     readonly commandLine: readonly string[];
@@ -161,7 +152,6 @@ it('explain shows the final kernel command line, and describes the first boot', 
   expect(boot).toMatch(/installs v1\.13\.9/);
 });
 
-// @proves F2-4
 it('an unknown key in a schematic is an error', async () => {
   writeFileSync(join(folder, 'schematic.yaml'), 'customization:\n  configPatches: [a]\n');
 

@@ -30,7 +30,6 @@ const own = (address: string, image = ''): string =>
   `image: { ${image}meta: [{ key: 10, value: { links: [{ name: eth0, up: true, layer: platform }], addresses: [{ address: 10.0.4.101/24, linkName: eth0, layer: platform, ${address} }] } }] }`;
 const CLASSIC = 'kernelArgs: [net.ifnames=0], ';
 
-// @proves S2-45 S2-52
 test('the schematic of the boot media has address, route, hostname and resolvers under key 10', async () => {
   const { stdout } = await run(STATIC, 'image', 'schematic', '--output', 'json');
   const [installer, media] = JSON.parse(stdout).schematics.map(({ schematic }: { schematic: string }) =>
@@ -48,7 +47,6 @@ test('the schematic of the boot media has address, route, hostname and resolvers
   });
 });
 
-// @proves S2-2 S2-50
 test('changing the address changes the boot media, but not the installer', async () => {
   const urlsOf = async (keys: string) =>
     JSON.parse((await run(keys, 'image', 'urls', '--output', 'json')).stdout).nodes[0].urls;
@@ -64,7 +62,6 @@ test('changing the address changes the boot media, but not the installer', async
   ]);
 });
 
-// @proves S2-47
 test('a network boot has the address on its command line, compressed', async () => {
   const { code, stderr } = await run(
     `${STATIC}, boot: { primary: pxe, server: "http://10.0.4.2" }`,
@@ -84,12 +81,10 @@ test('a network boot has the address on its command line, compressed', async () 
   expect(decodeMeta(encoded)).toEqual([{ key: 10, value: expect.stringContaining('10.0.4.101/24') }]);
 });
 
-// @proves S2-48
 test('`image explain` says that the public factory shows the address to anyone with the id', async () => {
   expect((await run(STATIC, 'image', 'explain')).stdout).toMatch(/anyone .* can read .* at the public factory/);
 });
 
-// @proves S2-46 S2-49 S2-17
 test.each([
   [STATIC, []],
   [own('family: INET4, flags: "Permanent,nodad"', CLASSIC), []],
@@ -113,7 +108,6 @@ test.each([
   );
 });
 
-// @proves S2-11
 test('`check` reports that a Proxmox token cannot set kernel arguments, and points to kernelArgs', async () => {
   const { code, stdout, stderr } = await run('proxmox: { args: "-append x" }', 'check');
 

@@ -39,7 +39,6 @@ nodes:
   return folder.run(command.split(' '));
 }
 
-// @proves S1-49
 it.each([
   [[`iscsi-tools@${digest}`]],
   [[`ghcr.io/siderolabs/iscsi-tools:v0.2.0@${digest}`]],
@@ -51,7 +50,6 @@ it.each([
   expect(await run('image submit', extensions)).toMatchObject({ code: 0 });
 });
 
-// @proves S1-49
 it("a pin from another Talos version is refused, and the error gives the factory's digest", async () => {
   const { code, stderr } = await run('image submit', [`iscsi-tools@${digest}`], { talos: 'v1.13.8' });
 

@@ -29,7 +29,6 @@ beforeAll(async () => {
   git('init', '--quiet');
 });
 
-// @proves S3-9
 it('staged plaintext secrets fail the check, and pass once they are encrypted', async () => {
   const { recipient } = await generateIdentity();
   writeFileSync(at('.sops.yaml'), `creation_rules:\n  - age: ${recipient}\n`);
@@ -48,7 +47,6 @@ it('staged plaintext secrets fail the check, and pass once they are encrypted', 
   expect([after.code, rules.code], after.stdout + rules.stdout).toEqual([0, 0]);
 });
 
-// @proves S3-29
 it('new secrets are not written unencrypted without --plaintext', async () => {
   rmSync(at('.sops.yaml'), { force: true });
 
@@ -59,7 +57,6 @@ it('new secrets are not written unencrypted without --plaintext', async () => {
   expect(existsSync(at('new.yaml'))).toBe(false);
 });
 
-// @proves S3-10 S4-60
 it('existing secrets are not regenerated', async () => {
   const { code } = await ichor('secrets', 'generate', '--plaintext', '--to', 'secrets.yaml');
 

@@ -132,7 +132,6 @@ describe('a destructive step', () => {
   });
 });
 
-// @proves F1-29
 test('one refusal lists all data losses and all the consents that they need', () => {
   const observation = world({ 'w-1': { inMaintenance: true }, 'w-2': { inMaintenance: true } });
   const steps = [step('apply-config', 'w-1', 'destroys'), step('apply-config', 'w-2', 'destroys')];

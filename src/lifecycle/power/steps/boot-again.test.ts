@@ -77,7 +77,6 @@ testJudge(rollBack, { ...WELL, talos: 'v1.13.9' }, [
   ['not asked yet', seen(secure('cp-1', RUNNING, VOTER, READY, boot('1'), TALOS)), 'pending', 'to reboot'],
 ]);
 
-// @proves F1-33
 test('the hint for a node that stays down names the boot entries to choose and to avoid', () => {
   const judgement = restartNode.judge(stepOf(restartNode, {}), seen(away('cp-1')));
 

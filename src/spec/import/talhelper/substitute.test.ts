@@ -37,7 +37,6 @@ describe('talhelper variables', () => {
     expect([...parseVariables(text).values()]).toEqual(['10.0.4', '10.0.4.11', '10.0.4.11/24', '$IP']);
   });
 
-  // @proves S3-3
   it('cannot be block scalars, as in talhelper, and the error names the variable', () => {
     expect(() => parseVariables('A: b\nCA: |\n  -----BEGIN CERTIFICATE-----\n')).toThrow('CA is a block');
   });

@@ -23,7 +23,6 @@ describe('Go templates in talhelper files', () => {
     expect(renderGoTemplate(template, config, 'nodeLabels')).toBe(text);
   });
 
-  // @proves S3-3
   it('a template that cannot be evaluated is an error that names the cause', () => {
     expect(() => renderGoTemplate('{{ now | date "2006" }}', config, 'nodeLabels')).toThrow('{{ now | date "2006" }}');
     expect(() => renderGoTemplate('{{ if true }}x', config, 'nodeLabels')).toThrow('without end');
