@@ -47,7 +47,7 @@ export default defineConfig({
       {
         test: {
           name: 'contract',
-          include: ['test/contract/*.test.ts', 'test/conformance/**/*.test.ts'],
+          include: ['test/contract/**/*.test.ts', 'test/conformance/**/*.test.ts'],
           ...inProcess,
         },
       },

@@ -8,12 +8,12 @@ import { parseArgs } from 'node:util';
 import { ensurePackages, root } from './install.js';
 
 const PROPERTIES = [
-  ['test/contract/lifecycle-properties.test.ts', 'one etcd, created on the first control plane'],
-  ['test/contract/config-change-properties.test.ts', 'quorum and limits hold'],
-  ['test/contract/lifecycle-properties.test.ts', 'a rebuild around workers'],
-  ['test/contract/node-change-properties.test.ts', 'quorum, limits and windows hold'],
-  ['test/contract/kubernetes-upgrade-properties.test.ts', 'skips a minor'],
-  ['test/contract/operation-properties.test.ts', 'with any operation'],
+  ['test/contract/lifecycle/apply/lifecycle-properties.test.ts', 'one etcd, created on the first control plane'],
+  ['test/contract/lifecycle/config/config-change-properties.test.ts', 'quorum and limits hold'],
+  ['test/contract/lifecycle/apply/lifecycle-properties.test.ts', 'a rebuild around workers'],
+  ['test/contract/lifecycle/apply/node-change-properties.test.ts', 'quorum, limits and windows hold'],
+  ['test/contract/lifecycle/kubernetes-upgrade/kubernetes-upgrade-properties.test.ts', 'skips a minor'],
+  ['test/contract/lifecycle/core/operation-properties.test.ts', 'with any operation'],
 ];
 /** So many seeds in a row belong to one property. */
 const BLOCK = 50;

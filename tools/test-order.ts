@@ -22,14 +22,14 @@ const SLOW = [
   'real/netboot-persistent',
   'real/netboot-two-servers',
   'real/netboot-guide',
-  'contract/mistaken-worker',
-  'contract/mistaken-control-plane',
-  'contract/rotation',
-  'contract/teardown',
+  'contract/lifecycle/core/mistaken-worker',
+  'contract/lifecycle/core/mistaken-control-plane',
+  'contract/lifecycle/rotation/rotation',
+  'contract/lifecycle/teardown/teardown',
   'conformance/render',
   'conformance/validate',
   'conformance/values',
-  'contract/versions',
+  'contract/lifecycle/apply/versions',
 ];
 
 export class LongestFirst extends BaseSequencer {

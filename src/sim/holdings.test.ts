@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { makeMachine } from '../../test/contract/sim-support.ts';
+import { makeMachine } from '../../test/contract/sim/sim-support.ts';
 import { withInitialDiskContents } from './holdings.ts';
 
 const MACHINES = [

@@ -1,5 +1,5 @@
 import { beforeAll, describe, expect, it } from 'vitest';
-import { makeCluster, makeConfig, makeMachine, type TestCluster } from '../../test/contract/sim-support.ts';
+import { makeCluster, makeConfig, makeMachine, type TestCluster } from '../../test/contract/sim/sim-support.ts';
 import { applyConfiguration, type ApplyReply } from './machine/apply.ts';
 import { bootstrap } from './machine/etcd.ts';
 import { votersOf } from './cluster/etcd.ts';

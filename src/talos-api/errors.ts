@@ -140,7 +140,7 @@ function classify(reason: unknown, signal: AbortSignal | undefined): Verdict {
   return { code: 'failed', why: redactServerMessage(messageOf(reason)) };
 }
 
-/** OpenSSL and Node error codes, with the causes observed against a Go TLS server (test/contract/talos-api.ts). */
+/** OpenSSL and Node error codes, with the causes observed against a Go TLS server (test/contract/talos-api/talos-api.ts). */
 const NODE_ERRORS: Readonly<Record<string, TalosErrorCode>> = {
   // Nothing listens: machine booting, apid between maintenance and mTLS.
   ECONNREFUSED: 'unreachable',

@@ -1,6 +1,6 @@
 /**
  * The interface to one node's Talos API, in Ichor's own types. It is implemented over TLS sockets (`sockets.ts`) and by the simulator's
- * in-process transport (in `test/support/`). Both pass the same contract tests (test/contract/talos-api.ts). Every failure is a
+ * in-process transport (in `test/support/`). Both pass the same contract tests (test/contract/talos-api/talos-api.ts). Every failure is a
  * `TalosApiError` (errors.ts).
  */
 import type { NodeMode } from './channel.ts';

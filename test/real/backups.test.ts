@@ -13,7 +13,7 @@ import { tryInEtcd } from '../../src/backup/trial-etcd.ts';
 import { verifySnapshot } from '../../src/backup/verify-snapshot.ts';
 import { wallClock } from '../../src/base/system.ts';
 import { proxiedFetch } from '../../src/images/proxied-fetch.ts';
-import { describeBackupPlace } from '../contract/backup-place.ts';
+import { describeBackupPlace } from '../contract/backup/backup-place.ts';
 import { openBackedUp, type BackedUp } from '../support/backed-up.ts';
 import { real } from '../support/real.ts';
 

@@ -9,7 +9,7 @@ import { POD_SCRIPT } from '../../src/addons/helm/pod.ts';
 import type { Helm } from '../../src/addons/helm/port.ts';
 import { wallClock } from '../../src/base/system.ts';
 import { map } from '../../src/kubernetes/objects.ts';
-import { chartTools, testReleaseLife } from '../contract/helm-release.ts';
+import { chartTools, testReleaseLife } from '../contract/addons/helm-release.ts';
 import { poll } from '../support/poll.ts';
 import { startRealKubernetes } from '../support/real-kubernetes.ts';
 import { helmFor, publishCharts } from './kubernetes/helm-program.ts';

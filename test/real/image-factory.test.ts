@@ -13,7 +13,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { createFactoryClient } from '../../src/images/factory/client.ts';
 import { wallClock } from '../../src/base/system.ts';
 import { schematicId } from '../../src/talos/schematic/schematic.ts';
-import { imageFactorySuite } from '../contract/image-factory.ts';
+import { imageFactorySuite } from '../contract/images/image-factory.ts';
 import { howToBuild, real } from '../support/real.ts';
 import { createOciRegistry } from './image-factory-registry.ts';
 

@@ -2,9 +2,9 @@
  * What Ichor does with Kubernetes, in one real cluster: etcd, kube-apiserver, its controllers and its scheduler, with Nodes and pods that kwok keeps alive.
  */
 import { afterAll } from 'vitest';
-import { describeEvictions } from '../contract/evictions.ts';
-import { describeOwnership } from '../contract/kubernetes-ownership.ts';
-import { describeWire } from '../contract/kubernetes-wire.ts';
+import { describeEvictions } from '../contract/kubernetes/evictions.ts';
+import { describeOwnership } from '../contract/kubernetes/kubernetes-ownership.ts';
+import { describeWire } from '../contract/kubernetes/kubernetes-wire.ts';
 import { wallClock } from '../../src/base/system.ts';
 import { real } from '../support/real.ts';
 import { startRealKubernetes } from '../support/real-kubernetes.ts';

@@ -15,7 +15,7 @@ import { realEnvironment } from '../../src/app/environment/environment.ts';
 import { createSystemTransport } from '../../src/providers/power/system-transport.ts';
 import type { NodeSpec } from '../../src/spec/model.ts';
 import { hasCommand } from '../../tools/run-command.ts';
-import { ABILITIES, CALL, powerContract, WRONG_LOGIN, type PowerBench } from '../contract/power.ts';
+import { ABILITIES, CALL, powerContract, WRONG_LOGIN, type PowerBench } from '../contract/providers/power.ts';
 import { CommandFolder, silentContext } from '../support/cli-in-process.ts';
 import { loadSound } from '../support/cluster-file.ts';
 import { homeCluster } from '../support/home-cluster.ts';

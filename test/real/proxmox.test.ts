@@ -20,7 +20,7 @@ import { createPacedClock } from '../../src/sim/clock/paced-clock.ts';
 import { createSimulatedProxmox } from '../../src/sim/proxmox/proxmox.ts';
 import { createSimulation } from '../../src/sim/simulation.ts';
 import { openProxmoxServer } from '../../src/sim/transports/proxmox-server.ts';
-import { PROXMOX, TOKEN } from '../contract/proxmox.ts';
+import { PROXMOX, TOKEN } from '../contract/providers/proxmox.ts';
 import { loadSound } from '../support/cluster-file.ts';
 import { real } from '../support/real.ts';
 

@@ -9,7 +9,7 @@ import { wallClock } from '../../src/base/system.ts';
 import { directDialer } from '../../src/base/world.ts';
 import { openSockets } from '../../src/kubernetes/sockets.ts';
 import { readAccess } from '../../src/store/kubernetes/access.ts';
-import { describeSharedStore } from '../contract/shared-store.ts';
+import { describeSharedStore } from '../contract/store/shared-store.ts';
 import { CommandFolder, silentContext } from '../support/cli-in-process.ts';
 import { Sandbox } from '../support/cli.ts';
 import { whyNoLan } from '../support/lan.ts';

@@ -7,7 +7,7 @@ import { wallClock } from '../../src/base/system.ts';
 import { createTalosConnector } from '../../src/talos-api/sockets.ts';
 import { TALOS_API_PORT } from '../../src/talos-api/port.ts';
 import { directDialer } from '../../src/base/world.ts';
-import { runTalosApiContract } from '../contract/talos-api.ts';
+import { runTalosApiContract } from '../contract/talos-api/talos-api.ts';
 import { readTalosconfigCredentials } from '../support/talosconfig.ts';
 import { noteSkip } from '../support/real.ts';
 

@@ -16,7 +16,7 @@ import { readActiveMachineConfig, readStoredMachineConfig } from '../../src/talo
 import { machineStatusKind } from '../../src/talos-api/resources/machine-status.ts';
 import { createScaledClock, wallClock } from '../../src/base/system.ts';
 import { directDialer } from '../../src/base/world.ts';
-import { fails, runTalosApiContract } from '../contract/talos-api.ts';
+import { fails, runTalosApiContract } from '../contract/talos-api/talos-api.ts';
 import { startFlakyProxy } from '../support/flaky-proxy.ts';
 import { howToBuild, real } from '../support/real.ts';
 import { startRefnode, type Refnode } from './refnode-process.ts';

@@ -10,7 +10,13 @@ import { stringify } from 'yaml';
 import { COMPONENT_ORDER } from '../../src/lifecycle/kubernetes-upgrade/upgrade-order.ts';
 import type { MachineSummary } from '../../src/sim/simulation.ts';
 import { howToBuild, noteSkip, real } from '../support/real.ts';
-import { makeCluster, makeConfig, makeMachine, talosCredentials, type TestCluster } from '../contract/sim-support.ts';
+import {
+  makeCluster,
+  makeConfig,
+  makeMachine,
+  talosCredentials,
+  type TestCluster,
+} from '../contract/sim/sim-support.ts';
 
 const VIP = '10.0.4.100';
 const SCHEMATIC = '376567988ad370138ad8b2698212367b8edcb69b5fd68c80be1f2ec7d603b4ba';

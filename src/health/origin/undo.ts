@@ -1,6 +1,6 @@
 /**
  * Words the `ichor apply` that changes some settings. Its consents and side effects come only from its plan.
- * `test/contract/doctor-origin.test.ts` runs these commands.
+ * `test/contract/health/doctor-origin.test.ts` runs these commands.
  */
 import { isKubernetesImage, replacesCni } from '../../observe/machine-config/kubernetes-images.ts';
 import type { ApplyFlags, CureRequest, Evidence, PlannedCure } from '../evidence.ts';

@@ -1,4 +1,4 @@
-/** Tests the drain against a small fake API server. `test/contract/drain.test.ts` tests a node's complete drain. */
+/** Tests the drain against a small fake API server. `test/contract/kubernetes/drain.test.ts` tests a node's complete drain. */
 import { describe, expect, test } from 'vitest';
 import { EMPTY_KUBERNETES } from '../../../test/support/empty-kubernetes.ts';
 import { IchorError } from '../../base/errors.ts';

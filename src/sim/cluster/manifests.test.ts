@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { makeCluster, makeConfig, makeMachine } from '../../../test/contract/sim-support.ts';
+import { makeCluster, makeConfig, makeMachine } from '../../../test/contract/sim/sim-support.ts';
 import { applyConfiguration } from '../machine/apply.ts';
 import { bootstrap } from '../machine/etcd.ts';
 import { createSimulation } from '../simulation.ts';

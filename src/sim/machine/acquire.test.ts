@@ -1,5 +1,5 @@
 import { beforeAll, describe, expect, it } from 'vitest';
-import { makeCluster, makeConfig, makeMachine, type TestCluster } from '../../../test/contract/sim-support.ts';
+import { makeCluster, makeConfig, makeMachine, type TestCluster } from '../../../test/contract/sim/sim-support.ts';
 import { inlineConfig } from '../../netboot/http/kernel-arguments.ts';
 import { createSimulation, type Simulation } from '../simulation.ts';
 import { createVirtualClock } from '../virtual-clock.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { makeMachine } from '../../../test/contract/sim-support.ts';
+import { makeMachine } from '../../../test/contract/sim/sim-support.ts';
 import type { DesiredInstall } from './config.ts';
 import { chooseDisk } from './disk-selector.ts';
 import { newMachine } from './state.ts';

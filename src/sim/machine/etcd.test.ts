@@ -1,5 +1,5 @@
 import { beforeAll, describe, expect, it } from 'vitest';
-import { makeCluster, makeConfig, makeMachine, type TestCluster } from '../../../test/contract/sim-support.ts';
+import { makeCluster, makeConfig, makeMachine, type TestCluster } from '../../../test/contract/sim/sim-support.ts';
 import { addLearnerError, memberRemovalError, type EtcdCluster, type EtcdMember } from '../cluster/etcd.ts';
 import type { Latencies } from '../latencies.ts';
 import { createSimulation, type Simulation } from '../simulation.ts';

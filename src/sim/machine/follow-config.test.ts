@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { makeCluster, makeConfig, makeMachine } from '../../../test/contract/sim-support.ts';
+import { makeCluster, makeConfig, makeMachine } from '../../../test/contract/sim/sim-support.ts';
 import { createSimulation, type Simulation } from '../simulation.ts';
 import { createVirtualClock, type VirtualClock } from '../virtual-clock.ts';
 import { applyConfiguration } from './apply.ts';

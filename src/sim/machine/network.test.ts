@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { makeMachine } from '../../../test/contract/sim-support.ts';
+import { makeMachine } from '../../../test/contract/sim/sim-support.ts';
 import { readConfig } from './config.ts';
 import { networkOf, type EffectiveNetwork } from './network.ts';
 import { newMachine } from './state.ts';

@@ -22,7 +22,7 @@ export interface Advice {
 export const APPLY = /^ichor apply$/;
 const PRUNE = /^ichor apply --prune( --node \S+)?$/;
 
-/** Every fault of a doctor scenario. The scenarios accept no other name, and `test/contract/cures.test.ts` needs a row for each. */
+/** Every fault of a doctor scenario. The scenarios accept no other name, and `test/contract/health/cures.test.ts` needs a row for each. */
 export const ADVICE = {
   'dns-fails': { byHand: /reach its name servers on port 53/ },
   'gateway-unreachable': { byHand: /bring the router back/ },

@@ -83,7 +83,7 @@ async function expectInUse(lab: Lab, words: string): Promise<void> {
   expect((await lab.ichor(words, 4)).text).toMatch(/in\s+use\s+by\s+kube-system\/db/);
 }
 
-/** The simulated lab runs no service. `test/contract/volume-edits.test.ts` has the unattended runs on the simulator. */
+/** The simulated lab runs no service. `test/contract/lifecycle/volumes/volume-edits.test.ts` has the unattended runs on the simulator. */
 async function expectLeftToPerson(lab: Lab, claim: string): Promise<void> {
   if (!lab.isReal) return;
   const watcher = lab.start('watch --apply --interval 5');

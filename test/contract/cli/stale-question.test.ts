@@ -1,0 +1,31 @@
+/** What the command line asks and says before and after it undoes a commit that the checkout lacks. */
+import { expect, test } from 'vitest';
+import type { Prompts } from '../../../src/cli/onboarding/prompts.ts';
+import { GitRepository } from '../../support/git-repository.ts';
+import { INIT, machine, site } from '../../support/onboarding-site.ts';
+
+test('the question names the setting, a no keeps it, and --yes says last what it undid', async () => {
+  const { ichor, edit, folder } = await site(machine(51));
+  await ichor(`${INIT} 1`);
+  const clone = new GitRepository(folder);
+  for (const value of ['10', '20']) {
+    edit((file) => (file.patches = [{ machine: { sysctls: { 'vm.swappiness': value } } }]));
+    clone.git('add', 'cluster.yaml');
+    clone.git('commit', '--message=Tune');
+    await ichor('apply --yes');
+  }
+  clone.git('reset', '--hard', 'HEAD~1');
+  const asked: string[] = [];
+  const declining: Prompts = {
+    async text(question) {
+      asked.push(question);
+      return 'no';
+    },
+    select: (question) => Promise.reject(new Error(`unexpected question: ${question}`)),
+  };
+
+  await ichor('apply', 4, declining);
+
+  expect(asked).toEqual([expect.stringMatching(/^You risk undoing .*vm\.swappiness.* Run this plan\?$/)]);
+  expect(await ichor('apply --yes')).toMatch(/\nThis run undid .*vm\.swappiness.*git pull.*$/);
+}, 300_000);
