@@ -1,8 +1,8 @@
-/** `npm run docs:pictures`: runs `ichor plan` and `ichor apply` on a terminal against simulated machines, and draws the README's pictures, and one of the web view. */
+/** `npm run docs:pictures`: draws the README's pictures: `ichor apply` on a terminal against simulated machines, and the web view. */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { runInGuideShell } from '../support/guide-shell.ts';
-import { COLUMNS, renderPicture, screenAfter, textOf, type Row } from '../../tools/terminal-picture.ts';
+import { COLUMNS, renderPicture, screenAfter, type Row } from '../../tools/terminal-picture.ts';
 import { drawWebView } from './web-view.ts';
 
 const FOLDER = fileURLToPath(new URL('../../docs/pictures/', import.meta.url));
@@ -12,7 +12,6 @@ on_terminal() { echo @@; TERM=xterm SHELL=/bin/sh script --quiet --return --comm
 trap 'kill $(jobs -p); wait' EXIT
 use_cluster five-nodes && use_secrets && simulate --holds w-1=lvm || exit
 settle
-on_terminal 'ichor plan'
 on_terminal 'ichor apply --yes --confirm erase:w-1/sda'
 `;
 
@@ -23,16 +22,12 @@ const MOMENT = 0.5;
 
 const { code, output } = await runInGuideShell(SCRIPT);
 if (code !== 0) throw new Error(`the run ended with ${code}:\n${output}`);
-const [, planned = '', applied = ''] = output.split('@@\n');
+const [, applied = ''] = output.split('@@\n');
 
-const plan = await screenAfter(planned);
 const boards = applied.split(REDRAW);
-// The picture's title replaces the simulator's notice above the plan.
-const start = plan.findIndex((row) => textOf(row).startsWith('Plan for'));
-if (start < 0 || boards.length < 2) throw new Error(`the output has no plan or no board:\n${output}`);
+if (boards.length < 2) throw new Error(`the output has no board:\n${output}`);
 
 mkdirSync(FOLDER, { recursive: true });
-draw('plan', 'ichor plan', plan.slice(start));
 draw('run', 'ichor apply', await screenAfter(boards[Math.floor(boards.length * MOMENT)] ?? ''));
 await drawWebView(`${FOLDER}web-view.png`);
 

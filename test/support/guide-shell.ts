@@ -10,6 +10,7 @@ import { GUIDE_CLUSTERS } from './guide-clusters.ts';
 import { rulesText } from '../../src/app/first-repository/repository.ts';
 
 const EXAMPLES = fileURLToPath(new URL('../../examples', import.meta.url));
+const AGREE = fileURLToPath(new URL('agree.js', import.meta.url));
 
 const LAUNCHER = `#!/bin/sh
 [ "$1" = sim ] && set -- "$@" --latencies '${QUICK_MACHINES}'
@@ -55,6 +56,7 @@ add_network() {
   ip link set lo up && ip link add lab type veth peer name switch && ip address add "$1" dev lab &&
     ip link set switch up && ip link set lab up
 }
+agree_on_terminal() { ichor() { '${process.execPath}' '${AGREE}' "ichor $*"; }; }
 bring_up() { { [ $# = 0 ] || use_cluster "$1"; } && use_secrets && simulate && ichor apply --yes; }
 `;
 
