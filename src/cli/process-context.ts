@@ -1,6 +1,6 @@
 /** Builds the `IchorContext` from the real process: its streams, environment and signals. */
 import { setMaxListeners } from 'node:events';
-import { spawn, type ChildProcess } from 'node:child_process';
+import type { ChildProcess } from 'node:child_process';
 import { constants, homedir } from 'node:os';
 import { stripVTControlCharacters } from 'node:util';
 import { systemRandom } from '../base/system.ts';
@@ -73,6 +73,8 @@ function runProgram(
   env: Readonly<Record<string, string>>,
   children: Set<ChildProcess>,
 ): Promise<number> {
+  // Few commands start a program, and every command would pay for loading the module.
+  const { spawn } = process.getBuiltinModule('node:child_process');
   const child = spawn(program, args, { stdio: 'inherit', env: { ...process.env, ...env } });
   children.add(child);
   return new Promise<number>((resolve, reject) => {

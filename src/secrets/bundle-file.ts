@@ -112,8 +112,8 @@ export async function readBundle(text: string, options: LoadBundleOptions, isOnD
     hasValsReferences(filled) ? await withValsValues(filled, path, options.exec) : filled,
     path,
   );
-  // A bundle may mix secrets from the environment with literal ones.
-  const isPlain = readableSecrets(text).length > 0;
+  // A bundle may mix secrets from the environment or from vals with literal ones.
+  const isPlain = (filled === text && !hasValsReferences(text)) || readableSecrets(text).length > 0;
   const warnings = isPlain && isOnDisk ? await plaintextWarnings(path) : [];
   return { bundle, path, origin: 'loaded', isEncrypted: false, warnings };
 }

@@ -19,13 +19,17 @@ export interface Match {
 
 export class SecretMatcher {
   readonly #values = new Set<string>();
+  /** The values and their pieces whose forms are known. A key comes as PEM and as base64, which share all pieces. */
+  readonly #encoded = new Set<string>();
   /** The forms of all values by the hash of their first four characters, longest first. */
   readonly #forms = new Map<number, string[]>();
 
   add(value: string): void {
     if (value.length < MIN_LENGTH || this.#values.has(value)) return;
     this.#values.add(value);
-    for (const form of new Set(encodedForms(value))) {
+    const texts = [...new Set(withPieces(value))].filter((text) => !this.#encoded.has(text));
+    for (const text of texts) this.#encoded.add(text);
+    for (const form of new Set(texts.flatMap(encodedForms))) {
       const hash = hashAt(form, 0);
       const forms = [...(this.#forms.get(hash) ?? []), form];
       this.#forms.set(
@@ -69,16 +73,20 @@ export function isOrdinary(form: string): boolean {
   return form.length < MIN_DISTINCT_LENGTH || /^[A-Za-z][a-z-]{0,11}$/.test(form);
 }
 
-function encodedForms(value: string): readonly string[] {
+function withPieces(value: string): readonly string[] {
   const decoded = /^[A-Za-z0-9+/]{40,}=*$/.test(value) ? decodePem(value) : value;
   const pieces = parsePem(decoded)[0] === undefined ? piecesOf(value) : [decoded, ...pemLines(decoded)];
-  return [value, ...pieces].flatMap((text) => [
+  return [value, ...pieces];
+}
+
+function encodedForms(text: string): readonly string[] {
+  return [
     ...encodingsOf(text),
     Buffer.from(text).toString('base64'),
     ...(isOrdinary(text) || text.length > MAX_RECODED_LENGTH
       ? []
       : [text.toLowerCase(), Buffer.from(text).toString('hex')]),
-  ]);
+  ];
 }
 
 /** The text as it is, quoted, in a URL, and within base64. */
