@@ -49,7 +49,7 @@ test.each<[string, Partial<WantedVolume>, RegExp]>([
   [
     'a larger minimum without space',
     { minSizeBytes: 600n * GB, maxSizeBytes: 600n * GB, grow: true },
-    /not enough free space directly after it/,
+    /not enough free space that it can grow into/,
   ],
 ])('%s also destroys the volume', (_name, wanted, text) => {
   expect(change(wanted)).toMatch(/^destroys: /);

@@ -144,7 +144,7 @@ function whyWrongSize({ sizeBytes, freeBehindBytes }: PresentVolume, want: Wante
     return `it has ${decimalAndBinarySize(sizeBytes)}, above the maximum of ${decimalAndBinarySize(max)}, and Talos never shrinks a partition`;
   const growth = grow ? freeBehindBytes : 0n;
   if (min === undefined || growth === undefined || !isClearlyAbove(min, sizeBytes + growth)) return undefined;
-  return `it has ${decimalAndBinarySize(sizeBytes)}, below the minimum of ${decimalAndBinarySize(min)}, and ${grow ? 'there is not enough free space directly after it' : 'it does not grow'}`;
+  return `it has ${decimalAndBinarySize(sizeBytes)}, below the minimum of ${decimalAndBinarySize(min)}, and ${grow ? 'there is not enough free space that it can grow into' : 'it does not grow'}`;
 }
 
 /** Manual steps to recreate a volume, with the placeholders `NODE` and `PARTITION`. Ichor takes the same steps when it does the work. */

@@ -84,12 +84,16 @@ function cannotGrowFinding(
     });
   const partitions = valueOf(observed.facts.disks)?.find(({ devPath }) => devPath === present?.disk)?.partitions ?? [];
   const ordered = partitions.toSorted((left, right) => left.offsetBytes - right.offsetBytes);
-  const next = ordered[ordered.findIndex(({ devPath }) => devPath === location) + 1]?.devPath;
-  const limit = next && (valueOf(observed.facts.volumes)?.find((one) => one.location === next)?.id ?? next);
+  const [own, next] = ordered.slice(ordered.findIndex(({ devPath }) => devPath === location));
+  const limit =
+    next && (valueOf(observed.facts.volumes)?.find((one) => one.location === next.devPath)?.id ?? next.devPath);
+  const isGapUnusable = free === 0 && own && next && next.offsetBytes - own.offsetBytes - own.sizeBytes > MIB;
   const room = free > MIB ? `only ${decimalAndBinarySize(BigInt(free))} are` : 'nothing is';
   return findingAboutNode(node, {
     ...byRule('volume-cannot-grow'),
-    message: `${start}: ${room} free between it and ${limit ?? `the end of ${present?.disk}`}, and Talos moves no partition`,
+    message: isGapUnusable
+      ? `${start}: Talos cannot use the space of a deleted partition, since ${limit} follows it`
+      : `${start}: ${room} free between it and ${limit ?? `the end of ${present?.disk}`}, and Talos moves no partition`,
     hint:
       free > MIB
         ? `To keep its data, write a size of at most ${Math.floor((sizeBytes + free) / MIB)}MiB.`

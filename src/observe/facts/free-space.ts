@@ -11,12 +11,19 @@ export interface PartitionTable {
 /** The space reserved at each end of a disk for the partition table, its backup, and alignment. */
 const EDGE_BYTES = 2 ** 20;
 
-/** The free bytes directly after a partition. Undefined if the node reports no partition offsets (before Talos 1.12). */
+/**
+ * The free bytes into which Talos can grow a partition. Undefined if the node reports no partition offsets (before Talos 1.12). Talos finds
+ * none after an empty entry of the table, which a deleted partition leaves unless it was the last (go-blockdevice `AvailablePartitionGrowth`).
+ */
 export function freeBytesAfter(location: string, table: PartitionTable): number | undefined {
   const own = table.partitions.find(({ devPath }) => devPath === location);
   const pieces = own === undefined || own.parentDevPath === '' ? undefined : freeGaps(own.parentDevPath, table);
   if (own?.offsetBytes === undefined || pieces === undefined) return undefined;
   const end = own.offsetBytes + own.sizeBytes;
+  const later = table.partitions.filter(
+    ({ parentDevPath, offsetBytes = 0 }) => parentDevPath === own.parentDevPath && offsetBytes >= end,
+  );
+  if (later.length > 0 && later.every(({ partitionIndex }) => partitionIndex > own.partitionIndex + 1)) return 0;
   return pieces.find(({ from }) => from === end)?.bytes ?? 0;
 }
 

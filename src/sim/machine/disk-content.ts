@@ -70,8 +70,10 @@ export function largestFree(diskSizeBytes: number, content: DiskContent): Range 
   return freeRanges(diskSizeBytes, content).toSorted((left, right) => right.size - left.size)[0];
 }
 
-/** How many bytes a partition can grow in place. */
+/** How many bytes a partition can grow in place. go-blockdevice (`AvailablePartitionGrowth`) misses a range after an empty entry of the table. */
 export function freeBytesAfter(diskSizeBytes: number, content: DiskContent, partition: Partition): number {
+  const later = content.partitions.filter(({ offset }) => offset > partition.offset);
+  if (later.length > 0 && !later.some(({ index }) => index === partition.index + 1)) return 0;
   const end = alignUp(partition.offset + partition.size);
   const range = freeRanges(diskSizeBytes, content).find((candidate) => candidate.offset === end);
   return range === undefined ? 0 : range.offset + range.size - (partition.offset + partition.size);

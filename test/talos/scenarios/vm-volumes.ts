@@ -50,6 +50,7 @@ export const vmVolumeGrows: Scenario = {
   name: 'vm-volume-grows',
   title: 'a larger size keeps the data of a plain and of an encrypted volume, and they grow at the next boot',
   on: WITH_VM,
+  minutes: 30,
   async run(lab) {
     const original = lab.file;
     const declare = (volumes: object): void => {
@@ -59,36 +60,25 @@ export const vmVolumeGrows: Scenario = {
     // 1500 MB is no multiple of the encryption's sectors.
     const vault = { ...VAULT, size: '1GiB', encryption: { ...ENCRYPTED.encryption, blockSize: 4096 } };
     const plain = { ...ON_DATA_DISK, size: '500MiB' };
+    const larger = { plain: { ...plain, size: '800MB' }, sealed: { ...vault, size: '1500MB' } };
     const files = [await volumeWithFile(lab, 'plain', plain)];
+    declare({ plain: larger.plain });
+    await expectGrowth(lab, 'plain', 800);
+
     await volumeWithFile(lab, 'gap', plain);
     files.push(await volumeWithFile(lab, 'sealed', vault));
-    const larger = { plain: { ...plain, size: '800MB' }, sealed: { ...vault, size: '1500MB' } };
-
-    declare({ plain: larger.plain, gap: plain, sealed: vault });
+    const tooLarge = { ...plain, size: '1GB' };
+    declare({ plain: tooLarge, gap: plain, sealed: vault });
     expect((await lab.ichor('plan', 2)).text).toMatch(/u-plain cannot grow .* free between it and u-gap/);
-    declare({ plain, sealed: vault });
+    declare({ plain: larger.plain, sealed: vault });
     await lab.ichor('apply --yes');
     await lab.ichor('wipe vm-1 gap --yes --confirm erase:vm-1/u-gap');
+    declare({ plain: tooLarge, sealed: vault });
+    expect((await lab.ichor('plan', 2)).text).toMatch(/u-plain cannot grow .* deleted partition/);
+
     declare(larger);
-
-    expect((await lab.ichor('apply --yes')).text).toContain('at the next boot');
-    expect((await lab.ichor('status')).text).toContain('u-sealed grows at the next boot');
-    await lab.ichor('plan');
-    await lab.ichor('reboot vm-1 --yes');
-
-    const sizeOf = async (name: string): Promise<number> =>
-      Number(at(await specOf(lab, VM.name, 'runtime/VolumeStatuses.block.talos.dev', `u-${name}`), 'size'));
-    expect([await sizeOf('plain'), await sizeOf('sealed')].map((bytes) => Math.round(bytes / 1e6))).toEqual([
-      800, 1500,
-    ]);
+    await expectGrowth(lab, 'sealed', 1500);
     for (const file of files) expect(await hasFile(lab, file)).toBe(true);
-    if (lab.isReal) {
-      const mounts = await lab.real.output('talosctl', '-n', addressOf(VM.name), 'mounts');
-      const gigabytes = (name: string): number =>
-        Number(new RegExp(`(\\S+)(?: +\\S+){3} +/var/mnt/${name}$`, 'm').exec(mounts)?.[1]);
-      expect(gigabytes('plain'), mounts).toBeGreaterThan(0.65);
-      expect(gigabytes('sealed'), mounts).toBeGreaterThan(1.3);
-    }
     expect((await lab.ichor('status')).text).not.toContain('next boot');
 
     lab.write(original);
@@ -96,6 +86,21 @@ export const vmVolumeGrows: Scenario = {
     for (const name of ['plain', 'sealed']) await lab.ichor(`wipe vm-1 ${name} --yes --confirm erase:vm-1/u-${name}`);
   },
 };
+
+/** Applies the file, and reboots. The file system must grow with its partition. */
+async function expectGrowth(lab: Lab, name: string, megabytes: number): Promise<void> {
+  expect((await lab.ichor('apply --yes')).text).toContain('at the next boot');
+  expect((await lab.ichor('status')).text).toContain(`u-${name} grows at the next boot`);
+  await lab.ichor('plan');
+  await lab.ichor('reboot vm-1 --yes');
+
+  const size = Number(at(await specOf(lab, VM.name, 'runtime/VolumeStatuses.block.talos.dev', `u-${name}`), 'size'));
+  expect(Math.round(size / 1e6)).toBe(megabytes);
+  if (!lab.isReal) return;
+  const mounts = await lab.real.output('talosctl', '-n', addressOf(VM.name), 'mounts');
+  const gigabytes = Number(new RegExp(`(\\S+)(?: +\\S+){3} +/var/mnt/${name}$`, 'm').exec(mounts)?.[1]);
+  expect(gigabytes * 1000, mounts).toBeGreaterThan(megabytes * 0.85);
+}
 
 export const vmVolumeEdits: Scenario = {
   name: 'vm-volume-edits',

@@ -86,6 +86,25 @@ test('the plan says why a volume cannot grow before it offers to erase it, and t
   expect(await ichor('apply --yes')).toContain('grows at the next boot');
 });
 
+test('a volume does not grow into the place of a deleted one, unless that was the last', async () => {
+  const [data, last] = [{ size: '10GB' }, { size: '30GB' }];
+  const { ichor, declare, partition } = await clusterWith({ data, gap: { size: '20GB' }, last });
+  declare({ data, last });
+  await ichor('apply --yes');
+  await ichor('wipe cp-1 gap --yes --confirm erase:cp-1/u-gap');
+
+  declare({ data: { size: '15GB' }, last });
+  expect(await ichor('plan', 2)).toMatch(/u-data cannot grow .* deleted partition, since u-last follows/s);
+
+  declare({ data });
+  await ichor('apply --yes');
+  await ichor('wipe cp-1 last --yes --confirm erase:cp-1/u-last');
+  declare({ data: { size: '15GB' } });
+  await ichor('apply --yes');
+  await ichor(REBOOT);
+  expect(partition('data')?.size).toBe(15e9);
+});
+
 test('a larger maxSize without grow gets a notice, and a larger minSize says what keeps the data', async () => {
   const { ichor, declare } = await clusterWith({ data: { size: '20GB' } });
   declare({ data: { minSize: '20GB', maxSize: '40GB' } });
