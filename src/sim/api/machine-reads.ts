@@ -23,6 +23,7 @@ import { textAt } from '../machine/tree.ts';
 import { filesOf, foldersOf, modifiedAt } from '../machine/files.ts';
 import type { RunningView } from '../machine/resources/resource.ts';
 import type { TalosEventData } from '../machine/state.ts';
+import { locationOf, volumeViews } from '../machine/volume-views.ts';
 import { copyFailsAsCall, emptyLogNamespaceIsInvalidArgument } from '../versions.ts';
 import { hang, type Call } from './call.ts';
 import { healthTime } from './events.ts';
@@ -76,12 +77,14 @@ export function memory(call: Call): MessageInitShape<typeof MemorySchema> {
 }
 
 export function mounts(call: Call): MessageInitShape<typeof MountsSchema> {
-  const { machine } = call.view();
-  const disk = machine.definition.disks.find((candidate) => candidate.name === machine.installation?.disk);
   const root = { filesystem: '/dev/loop0', size: 80_000_000n, available: 4_096n, mountedOn: '/' };
-  if (disk === undefined) return { stats: [root] };
-  const size = BigInt(disk.sizeBytes);
-  return { stats: [root, { filesystem: `/dev/${disk.name}4`, size, available: (size * 9n) / 10n, mountedOn: '/var' }] };
+  // No pod writes files here, so a tenth of each file system counts as used.
+  const volumes = volumeViews(call.view().machine).flatMap((volume) => {
+    const [filesystem, size] = [locationOf(volume), BigInt(volume.size ?? 0)];
+    if (volume.phase !== 'ready' || filesystem === undefined || volume.target?.startsWith('/var') !== true) return [];
+    return { filesystem, size, available: (size * 9n) / 10n, mountedOn: volume.target };
+  });
+  return { stats: [root, ...volumes] };
 }
 
 export async function* readFile(call: Call, path: string): AsyncGenerator<{ bytes: Uint8Array }> {
