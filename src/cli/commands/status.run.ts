@@ -1,8 +1,7 @@
 import { wallClock } from '../../base/system.ts';
 import { workerTaints } from '../../observe/facts/node-keys.ts';
-import { valueOf, type Observation } from '../../observe/facts/observation.ts';
-import { isVolumeDocument } from '../../images/disks/volume-documents.ts';
-import type { Plan } from '../../lifecycle/core/index.ts';
+import type { Observation } from '../../observe/facts/observation.ts';
+import { announcedGrowth } from '../../app/views/volumes.ts';
 import type { Lifecycle } from '../../lifecycle/lifecycle.ts';
 import type { Timelines } from '../../netboot/boot/timeline.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
@@ -145,7 +144,7 @@ async function show(
     const screen = { colours, columns: columnsOf(context.process.stdout), hasEvidence: flags.evidence, isVerbose };
     // Redact before the layout, which may wrap a line within a secret.
     const health = context.redactor.redactJson({ conditions, causes, unreadyWorkloads, applications });
-    const volumes = { fullVolumes, growth: announcedGrowth(plan, seen) };
+    const volumes = { fullVolumes, growth: announcedGrowth(plan, seen).map(({ message }) => message) };
     printProse(context, renderStatusScreen({ cluster, observation, ...health, selected, ...volumes, ...screen }));
     const disks = isVerbose ? renderPresentDisks(nodes, { observation: seen, plan }, colours) : undefined;
     if (disks !== undefined) printProse(context, `\n${disks}`);
@@ -154,20 +153,6 @@ async function show(
   }
   if (seen.nodes.length > 0 && seen.nodes.every((node) => node.reached.kind === 'unreachable')) return 5;
   return isHealthy({ conditions, causes }) ? 0 : 3;
-}
-
-/** A volume grows only once its node has the document. */
-function announcedGrowth({ findings, steps }: Plan, { nodes }: Observation): readonly string[] {
-  return nodes.flatMap(({ node, facts }) => {
-    const isPending =
-      steps.some((step) => step.node === node && step.kind === 'apply-volumes') ||
-      valueOf(facts.config)?.differences.some(
-        ({ document, path }) => isVolumeDocument(document) && path.startsWith('provisioning'),
-      );
-    return isPending === true
-      ? []
-      : findings.flatMap((one) => (one.rule === 'volume-grows' && one.node === node ? one.message : []));
-  });
 }
 
 /** Older network boots are not shown. */
