@@ -42,7 +42,7 @@ export async function withPublishedReleases(
   components: readonly Component[],
   { isLookedUp, findLogin }: { readonly isLookedUp: (name: string) => boolean; readonly findLogin: FindChartLogin },
 ): Promise<readonly KnownComponent[]> {
-  const path = join(dirname(environment.imageFolder), 'releases.json');
+  const path = cachePath(environment);
   const cache = readCache(path);
   const feeds = new Map(
     components.flatMap(({ name, feed }) =>
@@ -64,12 +64,31 @@ export async function withPublishedReleases(
     await writeCache(path, cache).catch((reason: unknown) =>
       host.say(`warning: the versions were not saved for offline use: ${messageOf(reason)}`),
     );
+  return withReleasesOf(components, cache, { asked: new Set(feeds.keys()), failures });
+}
 
+/** Like `withPublishedReleases`, but asks no feed: it knows what the last lookup has left, and Ichor's built-in tables. */
+export function withKnownReleases(
+  environment: Pick<Environment, 'imageFolder'>,
+  components: readonly Component[],
+): readonly KnownComponent[] {
+  return withReleasesOf(components, readCache(cachePath(environment)), { asked: new Set(), failures: new Map() });
+}
+
+function cachePath({ imageFolder }: Pick<Environment, 'imageFolder'>): string {
+  return join(dirname(imageFolder), 'releases.json');
+}
+
+function withReleasesOf(
+  components: readonly Component[],
+  cache: Cache,
+  { asked, failures }: { readonly asked: ReadonlySet<string>; readonly failures: ReadonlyMap<string, string> },
+): readonly KnownComponent[] {
   return components.map((component): KnownComponent => {
     const source = component.feed === undefined ? '' : feedName(component.feed);
     const [answer, failure] = [cache.get(source), failures.get(source)];
     const origin = { ...(source !== '' && { source }), ...(failure !== undefined && { failure }) };
-    const isLive = feeds.has(source) && failure === undefined;
+    const isLive = asked.has(source) && failure === undefined;
     // After an Ichor update, the built-in tables may be newer than the cache.
     if (answer === undefined || (!isLive && answer.asOf < RELEASES_READ_ON && component.releases.length > 0))
       return { ...component, knowledge: { from: 'built-in', asOf: RELEASES_READ_ON, ...origin } };

@@ -47,6 +47,16 @@ export function findUpdate(component: Component, all: readonly Component[]): Upd
   };
 }
 
+/** Returns `version` if it is newer than the version in the cluster file, or than the running one if the file does not control it. */
+export function ifNewer(
+  { file, running, fallback, unwritable }: Component,
+  version: string | undefined,
+): string | undefined {
+  const order = unwritable === undefined ? [file, running[0], fallback] : [running[0], file];
+  const present = order.find((one) => one !== undefined && isExact(one));
+  return version !== undefined && present !== undefined && compare(version, present) > 0 ? version : undefined;
+}
+
 /** Kubernetes and the add-ons limit each other through their releases. The limits of Talos come from Ichor's tables. */
 export function needsReleasesOf(name: string, other: string): boolean {
   return (name === 'talos') === (other === 'talos');

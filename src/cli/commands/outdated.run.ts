@@ -1,6 +1,6 @@
-import { componentsOf, type Component } from '../../app/outdated/components.ts';
+import { componentsOf } from '../../app/outdated/components.ts';
 import { withPublishedReleases } from '../../app/outdated/knowledge.ts';
-import { compare, isExact, findUpdate, needsReleasesOf } from '../../app/outdated/updates.ts';
+import { findUpdate, ifNewer, needsReleasesOf } from '../../app/outdated/updates.ts';
 import { whyNotWritten, writeVersions } from '../../app/outdated/write-versions.ts';
 import { openBundle } from '../../app/credentials/secrets.ts';
 import { openLifecycle } from '../../app/runs/session.ts';
@@ -63,13 +63,6 @@ function requireNames(cluster: Cluster, names: readonly string[]): void {
     throw new IchorError('invalid-input', `${cluster.file} has no component ${unknown}`, {
       hint: `The components are ${[...known].join(', ')}. Specify another cluster file with --file.`,
     });
-}
-
-/** Returns `version` if it is newer than the version in the cluster file, or than the running one if the file does not control it. */
-function ifNewer({ file, running, fallback, unwritable }: Component, version: string | undefined): string | undefined {
-  const order = unwritable === undefined ? [file, running[0], fallback] : [running[0], file];
-  const present = order.find((one) => one !== undefined && isExact(one));
-  return version !== undefined && present !== undefined && compare(version, present) > 0 ? version : undefined;
 }
 
 /** Tolerates an unreachable cluster or missing secrets, since the other columns are still useful, for example in CI. */
