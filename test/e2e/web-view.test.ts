@@ -127,6 +127,7 @@ describe.skipIf(isSkipped)('the web view in Chromium', () => {
 
     await see('Create the cluster (Talos v1.13.9, Kubernetes v1.36.3)');
     expect(await card('Outcomes').innerText()).toContain('bootstrap etcd on cp-1');
+    expect(await page.getByRole('link', { name: 'Network boot' }).count()).toBe(0);
     await inspect('plan-new');
   });
 
@@ -189,7 +190,7 @@ describe.skipIf(isSkipped)('the web view in Chromium', () => {
       .waitFor();
     await go('clusters/home/nodes/w-1');
     await see(/10\.0\.4\.\d+ · 00:23:24:00:00:11/);
-    await see(/Began/);
+    await see(/It began/);
     expect(await card('Disks').or(card('Services')).or(card('Hardware')).count()).toBe(0);
     await inspect('node-off');
     await go('');
@@ -227,8 +228,8 @@ describe.skipIf(isSkipped)('the web view in Chromium', () => {
     expect(await card('Hardware').innerText()).toMatch(/\d cores/);
     await see(/GiB used/);
     await see('0.10 · 0.10 · 0.10');
-    await card('Pods that are not ready')
-      .getByText(/The node has \d+ pods/)
+    await card('Pods')
+      .getByText(/kube-system\/kube-apiserver/)
       .waitFor();
     await inspect('node');
 
@@ -249,6 +250,7 @@ describe.skipIf(isSkipped)('the web view in Chromium', () => {
 
     await card('Differences').locator('ins', { hasText: '262144' }).waitFor();
     expect(await card('Differences').locator('del').innerText()).toContain('65530');
+    expect(await card('Differences').innerText()).toContain('cluster.yaml:17');
     await inspect('plan');
   });
 
@@ -299,6 +301,7 @@ describe.skipIf(isSkipped)('the web view in Chromium', () => {
   test('a new backup appears beside the certificates', async () => {
     await go('clusters/home/protection');
     await see('There is no backup');
+    await see('The cluster file schedules no backup.');
     const backup = await sandbox.run(['backup', '--plaintext', '--world', simulator.world]);
     expect(backup.stderr + backup.stdout).toContain('Saved');
 

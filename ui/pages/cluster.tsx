@@ -1,7 +1,8 @@
 /** The frame of a cluster's pages: its state, the run in progress, and the tabs. */
-import type { ClusterSummary } from '../../src/server/ui/model.ts';
+import type { BootsView, ClusterSummary } from '../../src/server/ui/model.ts';
+import { useLive } from '../api.ts';
 import { Empty, Mark, Rollout, State, Tabs, RelativeTime } from '../parts/basics.tsx';
-import { clusterLink } from '../route.ts';
+import { clusterLink, pathOf } from '../route.ts';
 import { NodePage } from './node.tsx';
 import { Overview } from './overview.tsx';
 import { PlanPage } from './plan.tsx';
@@ -43,10 +44,7 @@ export function ClusterPage({ summary, route }: ClusterProps) {
           )}
         </span>
       </header>
-      <Tabs
-        label="Cluster"
-        tabs={Object.entries(TABS).map(([key, label]) => [label, clusterLink(name, key), key === tab])}
-      />
+      <ClusterTabs cluster={name} tab={tab} />
       {run !== undefined && tab !== 'runs' && (
         <a class="running" href={clusterLink(name, 'runs', run.id)}>
           <Mark tone={run.tone} />
@@ -60,6 +58,20 @@ export function ClusterPage({ summary, route }: ClusterProps) {
       )}
       <Body summary={summary} route={route} />
     </>
+  );
+}
+
+/** `ichor serve netboot` needs no key in the file, so a recorded boot brings its tab too. */
+function ClusterTabs({ cluster, tab }: { readonly cluster: string; readonly tab: string }) {
+  const { data } = useLive<BootsView>(pathOf('clusters', cluster, 'boots'), 15_000);
+  const hasBoots = tab === 'boots' || (data !== undefined && (data.isInFile || data.lanes.length > 0));
+  return (
+    <Tabs
+      label="Cluster"
+      tabs={Object.entries(TABS)
+        .filter(([key]) => key !== 'boots' || hasBoots)
+        .map(([key, label]) => [label, clusterLink(cluster, key), key === tab])}
+    />
   );
 }
 

@@ -47,8 +47,13 @@ const COLUMNS: readonly Column<ClusterSummary>[] = [
     ),
   ],
   [
-    'Backup',
-    ({ backupAt }) => (backupAt === undefined ? <span class="dim">-</span> : <RelativeTime at={backupAt} />),
+    'etcd backup',
+    ({ backupAt, backupSchedule }) => (
+      <>
+        {backupAt === undefined ? <span class="dim">-</span> : <RelativeTime at={backupAt} />}
+        <p class="dim">{backupSchedule?.word}</p>
+      </>
+    ),
     'tight wide',
   ],
 ];

@@ -1,5 +1,5 @@
 /** One node: hardware, disks and services; its logs; its config. */
-import type { ClusterView, DiskView, NodeView, PodsView } from '../../src/server/ui/model.ts';
+import type { ClaimsView, ClusterView, DiskView, NodeView, PodsView } from '../../src/server/ui/model.ts';
 import { useLive } from '../api.ts';
 import { Card, FactList, Loaded, Notes, State, Tabs, Tags, RelativeTime } from '../parts/basics.tsx';
 import { Table } from '../parts/list.tsx';
@@ -55,7 +55,6 @@ function Machine({ path, link }: { readonly path: string; readonly link: string 
         <>
           <Notes notes={notes} />
           <UsageFigures of={{ ...usage, memory }} />
-          <Pods path={path} />
           <div class="pair">
             <FactList title="Hardware" facts={hardware} />
             <FactList title="Software" facts={software} />
@@ -67,6 +66,8 @@ function Machine({ path, link }: { readonly path: string; readonly link: string 
               ))}
             </Card>
           )}
+          <Claims path={path} />
+          <Pods path={path} />
           <Table
             title="Services"
             items={services}
@@ -104,20 +105,57 @@ function Machine({ path, link }: { readonly path: string; readonly link: string 
 function Pods({ path }: { readonly path: string }) {
   const { data, problem } = useLive<PodsView>(`${path}/pods`, 5_000);
   const current = problem === undefined ? data : undefined;
+  const pods = current?.pods ?? [];
+  const unready = pods.filter(({ tone }) => tone === 'bad' || tone === 'warning').length;
   return (
     <Table
-      title="Pods that are not ready"
-      items={current?.pods ?? []}
+      title="Pods"
+      items={pods}
+      aside={
+        pods.length > 0 && (
+          <span class="dim">
+            {unready === 0 ? counted(pods.length, 'pod') : `${unready} of ${pods.length} not ready`}
+          </span>
+        )
+      }
       columns={[
         ['Pod', ({ name }) => name, 'name'],
-        ['State', (pod) => <State of={pod} />, 'tight'],
+        [
+          'State',
+          (pod) => (
+            <>
+              <State of={pod} />
+              {pod.message !== '' && (
+                <p class="dim" title={pod.message}>
+                  {pod.message}
+                </p>
+              )}
+            </>
+          ),
+        ],
         ['Since', ({ since }) => (since === undefined ? '-' : <RelativeTime at={since} />), 'tight wide'],
-        ['Message', ({ message }) => message, 'dim wide'],
       ]}
       textOf={({ name, word, message }) => `${name} ${word} ${message}`}
-      empty={
-        current === undefined ? (problem?.text ?? 'Loading…') : `None. The node has ${counted(current.count, 'pod')}.`
-      }
+      empty={current === undefined ? (problem?.text ?? 'Loading…') : 'The node has no pod.'}
+    />
+  );
+}
+
+/** Left out if the node has no claim. */
+function Claims({ path }: { readonly path: string }) {
+  const { data, problem } = useLive<ClaimsView>(`${path}/claims`, 15_000);
+  return (
+    <Table
+      title="Claims"
+      items={(problem === undefined && data?.claims) || []}
+      columns={[
+        ['Claim', ({ name }) => name, 'name'],
+        ['Stored on', ({ place }) => place],
+        ['Size', ({ size }) => size, 'tight'],
+        ['Mounted here by', ({ pods }) => pods.join(', ') || '-', 'dim wide'],
+      ]}
+      textOf={({ name, place, pods }) => [name, place, ...pods].join(' ')}
+      {...(problem !== undefined && { empty: problem.text })}
     />
   );
 }
@@ -135,19 +173,21 @@ function Disk({ disk: { path, description, sizeBytes, isSystem, parts } }: { rea
         <span class="number">{decimalSize(sizeBytes)}</span>
       </p>
       <div class="bar" aria-hidden="true">
-        {parts.map(({ kind, label, sizeBytes: bytes, usedBytes }) => (
+        {parts.map(({ kind, label, sizeBytes: bytes, use }) => (
           <span class={kind} title={`${label}: ${decimalSize(bytes)}`} style={{ flexGrow: (1000 * bytes) / sizeBytes }}>
-            <i style={{ width: percent(usedBytes ?? 0, bytes) }} />
+            <i style={{ width: percent(use?.usedBytes ?? 0, use?.totalBytes ?? 0) }} />
           </span>
         ))}
         {hasFree && <span class="free" style={{ flexGrow: (1000 * free) / sizeBytes }} />}
       </div>
       <ul class="legend">
-        {parts.map(({ kind, label, sizeBytes: bytes, usedBytes, mountedAt }) => (
+        {parts.map(({ kind, label, sizeBytes: bytes, use, mountedAt }) => (
           <li class={kind} title={mountedAt}>
             {label}{' '}
             <span class="dim">
-              {usedBytes === undefined ? decimalSize(bytes) : `${decimalSize(usedBytes)} of ${decimalSize(bytes)} used`}
+              {use === undefined
+                ? decimalSize(bytes)
+                : `${decimalSize(use.usedBytes)} of ${decimalSize(use.totalBytes)} used`}
             </span>
           </li>
         ))}

@@ -28,6 +28,7 @@ export function Overview({ summary }: { readonly summary: ClusterSummary }) {
             <GitOps synced={cluster.synced} />
           </div>
           <Applications applications={cluster.applications} />
+          <Updates updates={cluster.updates} />
           <Unsynced unsynced={cluster.unsynced} />
           <Doctor cluster={name} notes={cluster.notes} isNeeded={summary.tone === 'bad' && summary.run === undefined} />
           <Alerts cluster={name} />
@@ -39,15 +40,17 @@ export function Overview({ summary }: { readonly summary: ClusterSummary }) {
 }
 
 function Tiles({ summary, cluster }: { readonly summary: ClusterSummary; readonly cluster: ClusterView }) {
-  const { name, plan, talos, kubernetes, backupAt } = summary;
+  const { name, plan, talos, kubernetes, backupAt, backupSchedule } = summary;
   const { api, endpoint, vip, etcd } = cluster;
-  const version = (running: readonly string[], wanted: string): string =>
-    running.length > 0 && running.every((one) => one === wanted) ? 'as in the file' : `the file specifies ${wanted}`;
   return (
     <Figures
       figures={[
-        ['Talos', talos.join(', ') || '-', version(talos, cluster.talos)],
-        ['Kubernetes', kubernetes.join(', ') || '-', version(kubernetes, cluster.kubernetes)],
+        ['Talos', talos.join(', ') || '-', <Version of="talos" running={talos} cluster={cluster} />],
+        [
+          'Kubernetes',
+          kubernetes.join(', ') || '-',
+          <Version of="kubernetes" running={kubernetes} cluster={cluster} />,
+        ],
         [
           'Kubernetes API',
           <span class={api.tone === 'bad' ? 'failure' : undefined} title={endpoint}>
@@ -70,13 +73,56 @@ function Tiles({ summary, cluster }: { readonly summary: ClusterSummary; readonl
           </a>,
         ],
         [
-          'Last backup',
+          'Last etcd backup',
           backupAt === undefined ? 'none known' : <RelativeTime at={backupAt} />,
-          <a class="link" href={clusterLink(name, 'protection')}>
-            all backups
+          <a href={clusterLink(name, 'protection')}>
+            <p class={backupSchedule?.tone === 'warning' ? 'caution' : 'link'}>{backupSchedule?.word}</p>
+            <p>holds no volume data</p>
           </a>,
         ],
       ]}
+    />
+  );
+}
+
+interface VersionProps {
+  readonly of: 'talos' | 'kubernetes';
+  readonly running: readonly string[];
+  readonly cluster: ClusterView;
+}
+
+function Version({ of, running, cluster }: VersionProps) {
+  const wanted = cluster[of];
+  const newer = cluster.updates.find((one) => one.name === of && one.newer !== undefined)?.newer;
+  return (
+    <>
+      {running.length > 0 && running.every((one) => one === wanted) ? 'as in the file' : `the file specifies ${wanted}`}
+      {newer !== undefined && <p class="newer">{newer} is available</p>}
+    </>
+  );
+}
+
+/** Folded, since the tiles and the add-ons mark them. */
+function Updates({ updates }: Pick<ClusterView, 'updates'>) {
+  const available = updates.filter(({ newer }) => newer !== undefined).length;
+  const counts = [
+    available > 0 && `${available} available`,
+    available < updates.length && `${updates.length - available} held back`,
+  ];
+  return (
+    <Table
+      title="Newer versions"
+      items={updates}
+      isFolded
+      aside={counts.filter(Boolean).join(', ')}
+      columns={[
+        ['Component', ({ name, nodes }) => (nodes === undefined ? name : `${name} (${nodes})`), 'name'],
+        ['Now', ({ present }) => present, 'mono tight wide'],
+        ['Newer', ({ newer = '-' }) => newer, 'mono tight'],
+        ['Remarks', ({ remarks }) => <Prose text={remarks.join(' ')} />, 'dim'],
+        ['Known from', ({ knownFrom }) => knownFrom, 'dim tight wide'],
+      ]}
+      textOf={({ name, newer = '' }) => `${name} ${newer}`}
     />
   );
 }
@@ -93,9 +139,33 @@ function Addons({ addons }: Pick<ClusterView, 'addons'>) {
       aside={isFolded && (addons === undefined ? 'not read' : `all ${addons.length} ready`)}
       columns={[
         ['Add-on', ({ name }) => name, 'name tight'],
-        ['Version', ({ version }) => version, 'mono'],
+        [
+          'Version',
+          ({ version, newer }) => (
+            <>
+              <span class="mono">{version}</span>
+              {newer !== undefined && (
+                <p class="dim">
+                  <span class="newer">{newer} is available</span>
+                </p>
+              )}
+            </>
+          ),
+        ],
         ['Owner', ({ owner }) => owner],
-        ['State', (addon) => <State of={addon} />],
+        [
+          'State',
+          (addon) => (
+            <>
+              <State of={addon} />
+              {addon.why !== '' && (
+                <p class="dim" title={addon.why}>
+                  {addon.why}
+                </p>
+              )}
+            </>
+          ),
+        ],
       ]}
       textOf={({ name, version, owner, word }) => `${name} ${version} ${owner} ${word}`}
       empty="The add-ons cannot be read now."

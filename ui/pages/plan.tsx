@@ -1,5 +1,6 @@
 /** What `ichor apply` would do, what it would cost, and which settings differ. */
-import type { PlanView, Row } from '../../src/server/ui/model.ts';
+import type { ComponentChildren } from 'preact';
+import type { PlanView } from '../../src/server/ui/model.ts';
 import { useLive } from '../api.ts';
 import { Card, Loaded, Mark, Notes, Prose } from '../parts/basics.tsx';
 import { Differences } from '../parts/differences.tsx';
@@ -26,17 +27,15 @@ export function PlanPage({ cluster }: { readonly cluster: string }) {
             )}
           </section>
           <Notes notes={plan.notes} />
-          {plan.outcomes.length > 0 && (
-            <Card title={plan.tone === 'idle' ? 'What a run would do' : 'Outcomes'}>
-              <Rows rows={plan.outcomes} />
-            </Card>
-          )}
-          {plan.risks.map(({ title, tone, rows }) => (
-            <Card title={title} aside={tone !== 'idle' && <Mark tone={tone} />}>
-              <Rows rows={rows} />
-            </Card>
-          ))}
           {plan.differences.length > 0 && <PlanDifferences differences={plan.differences} />}
+          <Sentences
+            title={plan.tone === 'idle' ? 'What a run would do' : 'Outcomes'}
+            rows={plan.outcomes.map(({ change, text }) => [<Sign change={change} />, text])}
+          />
+          <Sentences
+            title="Consequences"
+            rows={plan.consequences.map(({ tone, text }) => [<Mark tone={tone} />, text])}
+          />
           {plan.steps.length > 0 && (
             <Table
               title="Steps"
@@ -59,28 +58,35 @@ export function PlanPage({ cluster }: { readonly cluster: string }) {
   );
 }
 
-function Rows({ rows }: { readonly rows: readonly (Row & { readonly change?: keyof typeof SIGNS | undefined })[] }) {
+function Sign({ change }: Pick<PlanView['outcomes'][number], 'change'>) {
+  if (change === undefined) return <span class="sign" />;
   return (
-    <ul class="rows">
-      {rows.map(({ change, label, text, note }) => (
-        <li>
-          {rows.some((row) => row.label !== '') && (
-            <b>
-              {change && (
-                <span class={`sign ${change}`} role="img" aria-label={change}>
-                  {SIGNS[change]}
-                </span>
-              )}
-              {label}
-            </b>
-          )}
-          <span class="text">
-            <Prose text={text} />
-          </span>
-          {note !== undefined && <span class="tag">{note}</span>}
-        </li>
-      ))}
-    </ul>
+    <span class={`sign ${change}`} role="img" aria-label={change}>
+      {SIGNS[change]}
+    </span>
+  );
+}
+
+interface SentencesProps {
+  readonly title: string;
+  readonly rows: readonly (readonly [mark: ComponentChildren, text: string])[];
+}
+
+function Sentences({ title, rows }: SentencesProps) {
+  if (rows.length === 0) return null;
+  return (
+    <Card title={title}>
+      <ul class="rows">
+        {rows.map(([mark, text]) => (
+          <li>
+            {mark}
+            <span class="text">
+              <Prose text={text} />
+            </span>
+          </li>
+        ))}
+      </ul>
+    </Card>
   );
 }
 
@@ -96,11 +102,11 @@ function PlanDifferences({ differences }: Pick<PlanView, 'differences'>) {
         page.map(({ nodes, why, settings }) => (
           <>
             <h3>
-              {nodes}
+              The file differs from {nodes}.
               {why !== undefined && (
                 <span class="dim">
                   {' '}
-                  Not changed: <Prose text={why} />
+                  A run leaves this as it is: <Prose text={why} />
                 </span>
               )}
             </h3>

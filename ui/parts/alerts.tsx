@@ -46,8 +46,12 @@ function counts(alerts: readonly AlertView[]): string {
 function AlertStartTime({ of: { since, mayBeOlder, endedAt } }: { readonly of: AlertView }) {
   return (
     <>
-      <RelativeTime at={since} />
-      {mayBeOlder && <p class="dim">or earlier</p>}
+      {mayBeOlder ? 'unknown' : <RelativeTime at={since} />}
+      {mayBeOlder && (
+        <p class="dim">
+          first seen <RelativeTime at={since} />
+        </p>
+      )}
       {endedAt !== undefined && <p class="dim">{`seen for ${span((endedAt - since) / 1000)}`}</p>}
     </>
   );

@@ -115,8 +115,8 @@ export function Notes({ notes }: { readonly notes: readonly Note[] }) {
             {began !== undefined && (
               <span class="dim">
                 {' '}
-                Began <RelativeTime at={began.since} />
-                {began.mayBeOlder ? ' or earlier.' : '.'}
+                {began.mayBeOlder ? 'It was already so when Ichor started to watch, ' : 'It began '}
+                <RelativeTime at={began.since} />.
               </span>
             )}
             {hint !== undefined && (

@@ -13,7 +13,8 @@ interface TimelineProps {
   readonly from?: number;
 }
 
-const TICKS = 4;
+/** The most intervals between the ticks of the axis. */
+const TICKS = 6;
 const HOUR_MS = 3_600_000;
 /** The round intervals that may be used between axis ticks. */
 const STEPS_MS = [1, 2, 5, 10, 15, 30, 60, 120, 180, 300, 600, 900, 1_800].map((seconds) => seconds * 1000);
@@ -22,21 +23,24 @@ export function Timeline({ title, lanes, empty, from }: TimelineProps) {
   const startOf = ({ spans }: Lane): number => from ?? spans[0]?.from ?? 0;
   const lengthOf = (lane: Lane): number =>
     Math.max(0, ...lane.spans.map((span) => (span.from === undefined ? 0 : (span.to ?? now()) - startOf(lane))));
-  const least = Math.max(0, ...lanes.map(lengthOf)) / TICKS;
-  const ms = TICKS * (STEPS_MS.find((step) => step >= least) ?? Math.ceil(least / HOUR_MS) * HOUR_MS);
+  // The axis ends with the longest lane.
+  const ms = Math.max(1000, ...lanes.map(lengthOf));
+  const stepMs = STEPS_MS.find((step) => step >= ms / TICKS) ?? Math.ceil(ms / TICKS / HOUR_MS) * HOUR_MS;
   return (
     <List title={title} items={lanes} textOf={({ name, word, text }) => `${name} ${word} ${text}`} empty={empty}>
       {(page) => (
         <div class="timeline">
           <div class="axis" aria-hidden="true">
             <div>
-              {Array.from({ length: TICKS + 1 }, (_, tick) => (
-                <span>{duration((ms * tick) / TICKS).replace(/ 00 \w+$/, '')}</span>
+              {Array.from({ length: Math.floor(ms / stepMs) + 1 }, (_, tick) => (
+                <span style={{ left: percent(tick * stepMs, ms) }}>
+                  {duration(tick * stepMs).replace(/ 00 \w+$/, '')}
+                </span>
               ))}
             </div>
           </div>
           {page.map((lane) => (
-            <LaneRow key={lane.name} lane={lane} start={startOf(lane)} ms={ms} />
+            <LaneRow key={lane.name} lane={lane} start={startOf(lane)} ms={ms} stepMs={stepMs} />
           ))}
         </div>
       )}
@@ -44,7 +48,14 @@ export function Timeline({ title, lanes, empty, from }: TimelineProps) {
   );
 }
 
-function LaneRow({ lane, start, ms }: { readonly lane: Lane; readonly start: number; readonly ms: number }) {
+interface LaneProps {
+  readonly lane: Lane;
+  readonly start: number;
+  readonly ms: number;
+  readonly stepMs: number;
+}
+
+function LaneRow({ lane, start, ms, stepMs }: LaneProps) {
   const bars = lane.spans.flatMap(({ from, to = now(), tone, text }) =>
     from === undefined ? (
       []
@@ -63,7 +74,7 @@ function LaneRow({ lane, start, ms }: { readonly lane: Lane; readonly start: num
           <Mark tone={lane.tone} />
           {lane.name}
         </span>
-        <span class="track" aria-hidden="true">
+        <span class="track" aria-hidden="true" style={{ backgroundSize: percent(stepMs, ms) }}>
           {bars}
         </span>
         <span class="text">

@@ -18,6 +18,7 @@ export function usageColumns(nodes: readonly NodeUsage[]): readonly Column<NodeS
         return (
           <span title={disk?.mountedAt}>
             <UsageMeter share={disk} format={decimalSize} />
+            {disk && <p class="dim">{disk.volume}</p>}
           </span>
         );
       },

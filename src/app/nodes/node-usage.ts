@@ -12,7 +12,9 @@ import type { Host } from '../environment/host.ts';
 import { issueCredentials } from '../credentials/secrets.ts';
 import { talosNetwork, withDnsNames, type AccessRequest } from './access.ts';
 import { nameOf, timeAt } from '../../health/gather/object-fields.ts';
-import type { LiveObject } from '../../kubernetes/port.ts';
+import { map, objects, text } from '../../kubernetes/objects.ts';
+import type { KubernetesSession, LiveObject } from '../../kubernetes/port.ts';
+import { nodeObjectName } from '../../lifecycle/core/index.ts';
 import { textAt } from '../../talos/effective/accessors.ts';
 
 export interface NodeLoad {
@@ -67,37 +69,69 @@ export async function readLoads(
 }
 
 export interface NodePods {
-  readonly count: number;
   readonly unready: readonly TroubledPod[];
+  /** `since` is the last change of the pod's readiness. */
+  readonly others: readonly { readonly name: string; readonly state: string; readonly since: number | undefined }[];
 }
 
 /** Reads a node's pods from the Kubernetes API server, so this works even if the node is off. */
-export async function readNodePods(
+export function readNodePods(
   host: Host,
-  { cluster, bundle, environment }: AccessRequest,
+  request: AccessRequest,
   observation: Observation,
   node: string,
 ): Promise<NodePods> {
+  return withKubernetes(host, request, observation, async (session) => {
+    const list = (plural: string, fieldSelector: string) =>
+      session.objects.list({ apiVersion: 'v1', plural, fieldSelector }, { signal: host.signal });
+    const now = request.environment.clock.now();
+    const pods = await list('pods', `spec.nodeName=${nodeObjectName(node, observation)}`);
+    const troubled = pods.filter((pod) => unreadyPod(pod, [], now) !== undefined);
+    const events = troubled.length === 0 ? [] : await list('events', 'type=Warning,involvedObject.kind=Pod');
+    const warnings = events.flatMap((event) => warningOf(event, now) ?? []);
+    return {
+      unready: troubled.flatMap((pod) => {
+        const found = unreadyPod(pod, warnings, now);
+        if (found === undefined || found.messages.some(Boolean)) return found ?? [];
+        const ready = readyCondition(pod);
+        return {
+          ...found,
+          messages: [text(ready, 'message') ?? text(ready, 'reason') ?? 'Kubernetes gives no reason.'],
+        };
+      }),
+      others: pods.filter((pod) => !troubled.includes(pod)).map(untroubledPod),
+    };
+  });
+}
+
+function readyCondition(pod: LiveObject) {
+  return objects(map(pod, 'status')['conditions']).find(({ type }) => type === 'Ready') ?? {};
+}
+
+function untroubledPod(pod: LiveObject): NodePods['others'][number] {
+  const [ready, phase] = [readyCondition(pod), textAt(pod, 'status', 'phase')];
+  const state = ready['status'] === 'True' ? 'ready' : phase === 'Succeeded' ? 'completed' : 'starting';
+  return { name: nameOf(pod), state, since: Date.parse(text(ready, 'lastTransitionTime') ?? '') || undefined };
+}
+
+/** Runs `read` on the API server that answered the observation. */
+export async function withKubernetes<T>(
+  host: Host,
+  { cluster, bundle, environment }: AccessRequest,
+  observation: Observation,
+  read: (session: KubernetesSession) => Promise<T>,
+): Promise<T> {
   const server = valueOf(observation.kubernetes)?.server;
   if (server === undefined)
-    throw new IchorError('unreachable', 'the Kubernetes API does not answer, so no pod can be listed');
-  const facts = nodeIn(observation, node)?.facts;
-  const name = (facts && valueOf(facts.kubernetesNode)?.name) ?? node;
+    throw new IchorError('unreachable', 'the Kubernetes API does not answer, so no pod or claim can be listed');
   const connector =
     environment.ports?.kubernetes ?? createSocketKubernetesConnector(withDnsNames(environment, cluster));
   const session = connector.connect(
     { host: server, port: KUBERNETES_API_PORT },
     (await issueCredentials(bundle, host)).kubernetes,
   );
-  const list = (plural: string, fieldSelector: string) =>
-    session.objects.list({ apiVersion: 'v1', plural, fieldSelector }, { signal: host.signal });
   try {
-    const now = environment.clock.now();
-    const pods = await list('pods', `spec.nodeName=${name}`);
-    const troubled = pods.filter((pod) => unreadyPod(pod, [], now) !== undefined);
-    const events = troubled.length === 0 ? [] : await list('events', 'type=Warning,involvedObject.kind=Pod');
-    const warnings = events.flatMap((event) => warningOf(event, now) ?? []);
-    return { count: pods.length, unready: troubled.flatMap((pod) => unreadyPod(pod, warnings, now) ?? []) };
+    return await read(session);
   } finally {
     session.close();
   }

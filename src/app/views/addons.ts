@@ -7,6 +7,8 @@ export interface AddonRow {
   readonly version: string;
   readonly owner: string;
   readonly state: string;
+  /** Why it is not ready, for each object. */
+  readonly reasons: readonly string[];
   readonly tone: 'good' | 'warning' | 'idle';
 }
 
@@ -25,6 +27,7 @@ export function addonRows({ platform }: Observation): readonly AddonRow[] {
         version: addon.version ?? '-',
         owner: leftToGit.includes(addon.name) ? 'Git' : 'Ichor',
         state,
+        reasons: [...addon.missing.map((object) => `${object} is missing`), ...addon.unready],
         tone: state === 'ready' ? 'good' : 'warning',
       };
     }),
@@ -36,6 +39,7 @@ export function addonRows({ platform }: Observation): readonly AddonRow[] {
         version,
         owner,
         state: `${unready.length === 0 ? 'ready' : 'not ready'}${isIgnored ? ", the file's values have no effect" : ''}`,
+        reasons: unready,
         tone: unready.length === 0 ? 'good' : 'warning',
       };
     }),

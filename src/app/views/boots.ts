@@ -1,4 +1,6 @@
 /** Display texts for the steps of a network boot. */
+import { isNetwork, mediaOf } from '../../catalog/boot.ts';
+import type { Cluster } from '../../spec/model.ts';
 import type { BootStep, Timeline } from '../../netboot/boot/timeline.ts';
 
 export const BOOT_TEXTS: Readonly<Record<BootStep, string>> = {
@@ -19,4 +21,8 @@ export const BOOT_TEXTS: Readonly<Record<BootStep, string>> = {
 
 export function nameOfMachine({ node, mac, uuid }: Timeline): string {
   return node ?? mac ?? uuid ?? 'a machine';
+}
+
+export function bootsFromNetwork({ nodes }: Cluster): boolean {
+  return nodes.some(({ boot }) => boot.server !== undefined || mediaOf(boot).some(isNetwork));
 }

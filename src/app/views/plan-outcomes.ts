@@ -74,15 +74,28 @@ function stepsHeadline(input: PlanViewInput): string {
 }
 
 export function outcomeRows(input: PlanViewInput): readonly OutcomeRow[] {
-  const detailed = nodeRows(input, true);
+  const { settings, work, waits } = outcomeParts(input);
   const rows = [
-    ...settingRows(input),
-    ...(detailed.length <= MAX_DETAILED_ROWS ? detailed : nodeRows(input, false)),
-    ...clusterRows(input),
+    ...settings,
+    ...work,
     ...chartRows(input),
     ...laterStages(input).map((stage): OutcomeRow => ({ change: 'upgrade', names: 'then', text: stageText(stage) })),
   ];
-  return rows.length > 0 ? withNamesOnce([...rows, ...resumedBringUpRows(input)]) : waitRows(input);
+  return rows.length > 0 ? withNamesOnce([...rows, ...resumedBringUpRows(input)]) : waits();
+}
+
+/** The rows of changed settings, and those whose text is a list of actions. `waits` is for a plan that has neither. */
+export function outcomeParts(input: PlanViewInput): {
+  readonly settings: readonly OutcomeRow[];
+  readonly work: readonly OutcomeRow[];
+  readonly waits: () => readonly OutcomeRow[];
+} {
+  const detailed = nodeRows(input, true);
+  return {
+    settings: settingRows(input),
+    work: [...(detailed.length <= MAX_DETAILED_ROWS ? detailed : nodeRows(input, false)), ...clusterRows(input)],
+    waits: () => waitRows(input),
+  };
 }
 
 /** A row continues the one above if it has the same mark and names. */

@@ -66,7 +66,12 @@ export function risksOf(input: PlanViewInput): Risks {
   };
 }
 
-function risksDeclaredBySteps(
+function risksDeclaredBySteps(input: PlanViewInput, part: 'before' | 'irreversible'): readonly string[] {
+  const all = declaredTexts(input, part);
+  return all.length === 0 ? [] : [all.join('; ')];
+}
+
+export function declaredTexts(
   input: PlanViewInput,
   part: 'before' | 'irreversible' | 'unavailable',
 ): readonly string[] {
@@ -74,8 +79,7 @@ function risksDeclaredBySteps(
     const text = outcomeOf(step)[part];
     return typeof text === 'string' ? { text, node: step.node } : [];
   });
-  const all = withNodes(input, texts);
-  return all.length === 0 ? [] : [all.join('; ')];
+  return withNodes(input, texts);
 }
 
 function erasedRows(input: PlanViewInput): readonly RiskRow[] {
@@ -187,6 +191,17 @@ function irreversible(input: PlanViewInput): readonly string[] {
 }
 
 function unavailable(input: PlanViewInput): readonly string[] {
+  const { phrases, gaps, api } = outagesOf(input);
+  const texts = [...phrases, ...gaps.map((gap) => gap.replace(' is unavailable', ','))];
+  return texts.length === 0 ? [] : [texts.join('; '), ...(api === undefined ? [] : [api])];
+}
+
+/** A phrase names what is unavailable, and then for how long. The gaps and `api` are sentences. */
+export function outagesOf(input: PlanViewInput): {
+  readonly phrases: readonly string[];
+  readonly gaps: readonly string[];
+  readonly api: string | undefined;
+} {
   const { plan, cluster, observation } = input;
   const down = plan.steps.filter(
     (step) => isDisruption(step, observation) && outcomeOf(step).unavailable === undefined,
@@ -213,13 +228,8 @@ function unavailable(input: PlanViewInput): readonly string[] {
     return `${namesIn(input, names)} ${time}`;
   });
   const gaps = plan.findings.filter(({ rule }) => rule === OUTAGE_RULE).map(({ message }) => message);
-  const texts = [
-    ...ofNodes,
-    ...risksDeclaredBySteps(input, 'unavailable'),
-    ...gaps.map((gap) => gap.replace(' is unavailable', ',')),
-  ];
-  const api = apiText(input, down, gaps.length > 0);
-  return texts.length === 0 ? [] : [texts.join('; '), ...(api === undefined ? [] : [api])];
+  const phrases = [...ofNodes, ...declaredTexts(input, 'unavailable')];
+  return { phrases, gaps, api: phrases.length + gaps.length === 0 ? undefined : apiText(input, down, gaps.length > 0) };
 }
 
 /** Describes the plan's effect on the Kubernetes API. Undefined if there is nothing certain to say. */

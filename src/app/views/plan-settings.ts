@@ -129,7 +129,7 @@ function featureOf({ cluster }: PlanViewInput, node: string, difference: ConfigD
 }
 
 /** A node that was upgraded to Talos 1.14 keeps its older config format. */
-const OLDER_FORMAT = 'v1.13.0';
+export const OLDER_FORMAT = 'v1.13.0';
 
 /** A node's traced values in each format that it may run. Tracing renders the config many times, so it is done on demand and once. */
 const tracesOf = memoizeByObject((cluster: PlanViewInput['cluster']) => {

@@ -64,3 +64,4 @@ export const CORE_STEPS: readonly StepDefinition[] = [
 export type { BootServers } from './step/step-context.ts';
 export { refusalOf } from './plan/refusal.ts';
 export { refusalUnderPods } from './runner/mount-guard.ts';
+export { nodeObjectName, volumeAt } from './step/volume-paths.ts';

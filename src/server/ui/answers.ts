@@ -25,19 +25,22 @@ import {
 } from './cluster-view.ts';
 import type * as model from './model.ts';
 import { logView, nodeView } from './node-view.ts';
-import { differenceOf, planView } from './plan-view.ts';
+import { differenceOf } from './plan-edits.ts';
+import { planView } from './plan-view.ts';
 import { ExpiringCache } from './recent.ts';
 import { bootsView } from './run-view.ts';
 import { RunReader } from './runs.ts';
 import { notExamined } from '../../health/sources.ts';
 import { readLoads, readNodePods, type NodeLoad } from '../../app/nodes/node-usage.ts';
+import { readNodeClaims } from '../../app/nodes/node-claims.ts';
+import { updatesView } from './updates-view.ts';
 import { ViewHistory } from './history.ts';
 import { nodesToQueryForLoad, podsView, usageView } from './usage-view.ts';
 import { memoizeByObject } from '../../base/once.ts';
 
 export interface ViewSources extends Pick<Host, 'redactor'> {
   readonly watch: Pick<Watch, 'states' | 'state' | 'opened' | 'poll' | 'sourceError' | 'subscribe'>;
-  readonly environment: Pick<Environment, 'clock' | 'store' | 'simulated'>;
+  readonly environment: Pick<Environment, 'clock' | 'store' | 'simulated' | 'imageFolder'>;
   /** The real clock. A simulation's clock runs faster. */
   readonly wall: Clock;
   readonly version: string;
@@ -63,6 +66,8 @@ export class ViewApi {
   readonly #diagnoses: ExpiringCache<model.DoctorView>;
   readonly #loads: ExpiringCache<ReadonlyMap<string, NodeLoad | undefined>>;
   readonly #pods: ExpiringCache<model.PodsView>;
+  readonly #claims: ExpiringCache<model.ClaimsView>;
+  readonly #updates = memoizeByObject((poll: PollResult) => updatesView(this.#sources.environment, poll));
   readonly #history: ViewHistory;
   readonly #polledAt = new Map<string, number>();
   readonly #configs = memoizeByObject<Cluster, Map<string, Promise<readonly ConfigLine[]>>>(() => new Map());
@@ -78,6 +83,7 @@ export class ViewApi {
     this.#diagnoses = new ExpiringCache(wall);
     this.#loads = new ExpiringCache(wall);
     this.#pods = new ExpiringCache(wall);
+    this.#claims = new ExpiringCache(wall);
     this.#history = new ViewHistory(environment.clock);
     sources.watch.subscribe((event) => this.#history.record(event));
   }
@@ -98,7 +104,7 @@ export class ViewApi {
 
   async cluster(name: string): Promise<model.ClusterView> {
     const { state, poll } = await this.#requirePoll(name);
-    const view = clusterView(state, poll);
+    const view = clusterView(state, poll, this.#updates(poll));
     const nodes = view.nodes.map((node) =>
       node.macs.length > 0 ? node : { ...node, macs: this.#history.macs(name, node.name) },
     );
@@ -129,9 +135,18 @@ export class ViewApi {
     });
   }
 
+  async claims(name: string, node: string): Promise<model.ClaimsView> {
+    const { opened, poll } = await this.#requirePoll(name);
+    return this.#claims.get([name, requireObservedNode(poll, node).node], USAGE_CACHE_MS, async () => ({
+      claims: await this.#withRequestTimeout(opened, `listing the claims of ${node}`, (host) =>
+        readNodeClaims(host, opened, poll.observation, node),
+      ),
+    }));
+  }
+
   async plan(name: string): Promise<model.PlanView> {
-    const { state, poll } = await this.#requirePoll(name);
-    const view = planView(poll);
+    const { state, poll, opened } = await this.#requirePoll(name);
+    const view = planView(poll, opened.bundle);
     return { ...view, notes: [...stalenessNotes(state), ...reportedNotes(state), ...applyNotes(state), ...view.notes] };
   }
 
@@ -209,8 +224,9 @@ export class ViewApi {
 
   boots(name: string): Promise<model.BootsView> {
     const { store, clock } = this.#sources.environment;
-    return this.#boots.get([this.#state(name).name], NODE_CACHE_MS / 2, async () =>
-      bootsView(await readBootTimelines(store, name), clock.now()),
+    const { spec } = this.#state(name);
+    return this.#boots.get([name], NODE_CACHE_MS / 2, async () =>
+      bootsView(await readBootTimelines(store, name), clock.now(), spec),
     );
   }
 

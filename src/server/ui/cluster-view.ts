@@ -1,11 +1,13 @@
 /** Builds a cluster's web views: fleet summary, overview, backups, certificates and diagnosis. */
 import { addonRows } from '../../app/views/addons.ts';
+import { scheduleText } from '../../app/views/backups.ts';
+import { announcedGrowth } from '../../app/views/volumes.ts';
 import { conditionText, listedCauses, sortConditions } from '../../app/views/conditions.ts';
 import { healthOf, nodeRows, type HealthViewInput, vipOf } from '../../app/views/health.ts';
 import { quorumLine } from '../../health/lost-quorum.ts';
 import { shortCommit } from '../../base/git-history.ts';
 import { troubleText, type ClusterState, type PollResult, type Trouble } from '../../app/watch/state.ts';
-import { goodBackups } from '../../backup/names.ts';
+import { goodBackups, type BackupSource } from '../../backup/names.ts';
 import { nodeNames } from '../../base/node-names.ts';
 import { counted } from '../../base/plural.ts';
 import { syncRows, unsyncedIn } from '../../app/views/gitops.ts';
@@ -25,6 +27,7 @@ import type {
   Note,
   ProtectionView,
   RunSummary,
+  UpdateView,
 } from './model.ts';
 import { planBadge } from './plan-view.ts';
 import { memoizeByObject } from '../../base/once.ts';
@@ -106,6 +109,13 @@ const observedNotes = memoizeByObject((result: PollResult): readonly Note[] => [
   })),
 ]);
 
+/** The volumes of the cluster, or of one node, that grow at the next boot. */
+export function growthNotes({ plan, observation }: PollResult, node?: string): readonly Note[] {
+  return announcedGrowth(plan, observation)
+    .filter((finding) => node === undefined || finding.node === node)
+    .map(({ message, hint }) => ({ tone: 'idle', text: message.replace(/\.?$/, '.'), hint }));
+}
+
 export function errorNote(trouble: Trouble, lead = ''): Note {
   return { tone: 'bad', text: `${lead}${troubleText(trouble)}`, hint: trouble.hint };
 }
@@ -164,6 +174,7 @@ export function clusterSummary(state: ClusterState, run: RunSummary | undefined)
   const versions = (part: 'talos' | 'kubernetes'): readonly string[] =>
     [...new Set(nodes.map((node) => node[part]))].filter((text) => text !== '-' && text !== 'unread').toSorted();
   const health = result && healthOf(healthViewInput(result));
+  const schedule = result && scheduleOf(result);
   const lostQuorum = result && errorBadge(state) === undefined ? quorumLine(result.causes) : undefined;
   const { word, tone } =
     errorBadge(state) ??
@@ -183,6 +194,7 @@ export function clusterSummary(state: ClusterState, run: RunSummary | undefined)
     lostQuorum,
     cause: lostQuorum ?? notesOf(state)[0]?.text,
     backupAt: result && goodBackups(valueOf(result.backups) ?? [])[0]?.takenAt,
+    backupSchedule: schedule && { word: schedule.word, tone: schedule.tone },
     observedAt: result?.observation.at,
     isElsewhere: !isMine,
     run,
@@ -216,7 +228,7 @@ function checkBadge({ state, isNotChecked, isInProgress }: Condition): Badge {
   return isInProgress ? IN_PROGRESS : CHECKS[state];
 }
 
-export function clusterView(state: ClusterState, result: PollResult): ClusterView {
+export function clusterView(state: ClusterState, result: PollResult, updates: readonly UpdateView[]): ClusterView {
   const { spec, observation, conditions } = result;
   const nodes = observedNodes(result);
   const vip = vipOf(spec);
@@ -237,8 +249,15 @@ export function clusterView(state: ClusterState, result: PollResult): ClusterVie
     etcd: etcdView(result),
     talos: spec.talos,
     kubernetes: spec.kubernetes,
-    notes: notesOf(state),
-    addons: answers && observation.platform?.kind !== 'unread' ? addonsOf(result) : undefined,
+    notes: [...notesOf(state), ...growthNotes(result)],
+    updates,
+    addons:
+      answers && observation.platform?.kind !== 'unread'
+        ? addonsOf(result).map(({ product, ...addon }) => ({
+            ...addon,
+            newer: updates.find(({ name }) => name === product)?.newer,
+          }))
+        : undefined,
     applications: (result.applications ?? []).map(({ name, url, unready }) => ({ name, url, unready })),
     synced: syncRows(observation),
     unsynced: unsyncedIn(conditions).map(({ object, state, why }) => ({ ...UNSYNCED[state], object, why })),
@@ -252,13 +271,18 @@ export function clusterView(state: ClusterState, result: PollResult): ClusterVie
   };
 }
 
-const addonsOf = memoizeByObject(({ spec, observation }: PollResult): ClusterView['addons'] => {
+const addonsOf = memoizeByObject(({ spec, observation }: PollResult) => {
   const recipes = wantedRecipes(spec, observation);
-  return addonRows(observation).map(({ name, version, owner, state: word, tone }) => {
-    const { title = name } = recipes.find((recipe) => recipe.name === name) ?? {};
-    return { name: title, version, owner, word, tone };
+  return addonRows(observation).map(({ name, version, owner, state: word, tone, reasons }) => {
+    const { title = name, product = name } = recipes.find((recipe) => recipe.name === name) ?? {};
+    const more = reasons.length > 1 ? `, and ${counted(reasons.length - 1, 'more object')}` : '';
+    return { name: title, product, version, owner, word, tone, why: `${reasons[0] ?? ''}${more}` };
   });
 });
+
+const scheduleOf = memoizeByObject(({ spec, backups, observation }: PollResult) =>
+  scheduleText(spec, valueOf(backups), observation.at),
+);
 
 function etcdView({ inventory: { etcd }, observation }: PollResult): ClusterView['etcd'] {
   if (etcd.size === 0)
@@ -277,14 +301,28 @@ function etcdView({ inventory: { etcd }, observation }: PollResult): ClusterView
 
 const EXPIRY_TONES = { valid: 'good', expiring: 'warning', expired: 'bad', revoked: 'bad' } as const;
 
-export function protectionView({ backups, certificates, causes, observation }: PollResult): ProtectionView {
+const TAKEN_BY: Readonly<Record<BackupSource, string>> = {
+  ichor: 'Ichor',
+  'talos-backup': 'talos-backup',
+  automatic: 'a run, before its changes',
+};
+
+const NO_VOLUMES: Note = {
+  tone: 'idle',
+  text: 'These backups hold etcd, with the objects of Kubernetes. They hold no data of any volume.',
+  hint: 'Back up the files of your claims with another tool, such as VolSync, Velero or Longhorn.',
+};
+
+export function protectionView(result: PollResult): ProtectionView {
+  const { backups, certificates, causes, observation } = result;
+  const { tone, text, hint } = scheduleOf(result);
   const away = observation.nodes.flatMap(({ node, reached }) => (reached.kind === 'secure' ? [] : node));
   return {
     place: backups.kind === 'read' ? backups.source : undefined,
     backups: (valueOf(backups) ?? []).map(({ takenAt, sizeBytes, source, location, isMissingKey }) => ({
       takenAt,
       sizeBytes,
-      source: isMissingKey === true ? `${source} (key missing)` : source,
+      source: `${TAKEN_BY[source]}${isMissingKey === true ? ' (key missing)' : ''}`,
       location,
     })),
     certificates: certificates
@@ -304,6 +342,8 @@ export function protectionView({ backups, certificates, causes, observation }: P
       ...causes
         .filter(({ rule }) => ['backup-old', 'certificate-expires', 'talosconfig-expires'].includes(rule))
         .map(causeNote),
+      { tone, text, hint },
+      NO_VOLUMES,
       ...(away.length === 0
         ? []
         : [{ tone: 'idle' as const, text: `The certificates of ${nodeNames(away)} cannot be read now.` }]),

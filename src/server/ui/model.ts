@@ -52,6 +52,8 @@ export interface ClusterSummary extends Badge {
   /** A summary of the cluster's first problem, if any. */
   readonly cause: string | undefined;
   readonly backupAt: number | undefined;
+  /** Whether backups are scheduled. */
+  readonly backupSchedule: Badge | undefined;
   readonly observedAt: number | undefined;
   /** True if another replica watches the cluster. */
   readonly isElsewhere: boolean;
@@ -87,8 +89,16 @@ export interface ClusterView extends NodesView {
   readonly notes: readonly Note[];
   /** Undefined if the add-ons cannot be read. */
   readonly addons:
-    | readonly (Badge & { readonly name: string; readonly version: string; readonly owner: string })[]
+    | readonly (Badge & {
+        readonly name: string;
+        readonly version: string;
+        readonly owner: string;
+        readonly why: string;
+        readonly newer: string | undefined;
+      })[]
     | undefined;
+  /** The components for which a newer version is known. */
+  readonly updates: readonly UpdateView[];
   /** `url` begins with http:// or https://. Nothing has connected to it. */
   readonly applications: readonly {
     readonly name: string;
@@ -100,6 +110,19 @@ export interface ClusterView extends NodesView {
   /** Their objects that are not in sync, or are suspended. */
   readonly unsynced: readonly (Badge & { readonly object: string; readonly why: string })[];
   readonly checks: readonly (Badge & { readonly title: string; readonly message: string })[];
+}
+
+export interface UpdateView {
+  /** `talos`, `kubernetes`, or an add-on. */
+  readonly name: string;
+  /** Set if other nodes have a version of their own. */
+  readonly nodes: string | undefined;
+  readonly present: string;
+  /** The newest compatible version. Undefined if all newer ones are held back. */
+  readonly newer: string | undefined;
+  readonly remarks: readonly string[];
+  /** The list of releases, with its date. */
+  readonly knownFrom: string;
 }
 
 export interface AlertsView {
@@ -133,7 +156,7 @@ export interface NodeUsage {
   /** The size and quota of the node's etcd database. */
   readonly etcd: Share | undefined;
   /** The fullest of `/var` and the user volumes. */
-  readonly disk: (Share & { readonly mountedAt: string }) | undefined;
+  readonly disk: (Share & { readonly volume: string; readonly mountedAt: string }) | undefined;
 }
 
 export interface Share {
@@ -142,13 +165,24 @@ export interface Share {
 }
 
 export interface PodsView {
-  /** The pods that are not ready. */
+  /** All pods of the node; first those that are not ready. */
   readonly pods: readonly (Badge & {
     readonly name: string;
     readonly since: number | undefined;
     readonly message: string;
   })[];
-  readonly count: number;
+}
+
+export interface ClaimsView {
+  /** The claims that have data on the node, or that its pods mount. */
+  readonly claims: readonly {
+    readonly name: string;
+    readonly size: string;
+    /** The node's volume that holds the data, such as `u-data`, or else the storage driver. */
+    readonly place: string;
+    /** The node's pods that mount it. */
+    readonly pods: readonly string[];
+  }[];
 }
 
 export interface DoctorView {
@@ -192,7 +226,7 @@ export interface DiskView {
     readonly kind: 'system' | 'ephemeral' | 'volume' | 'other';
     readonly sizeBytes: number;
     /** Set only for a mounted file system. */
-    readonly usedBytes: number | undefined;
+    readonly use: Share | undefined;
     readonly mountedAt: string | undefined;
   }[];
 }
@@ -220,12 +254,8 @@ export interface Difference {
   readonly from: string | undefined;
   readonly to: string | undefined;
   readonly effect: string | undefined;
-}
-
-export interface Row {
-  readonly label: string;
-  readonly text: string;
-  readonly note: string | undefined;
+  /** The lines that ask for the new value, such as `cluster.yaml:17`. */
+  readonly where?: string | undefined;
 }
 
 export interface PlanView {
@@ -234,8 +264,13 @@ export interface PlanView {
   readonly duration: string | undefined;
   /** Undefined if there is nothing to run. */
   readonly command: string | undefined;
-  readonly outcomes: readonly (Row & { readonly change: 'add' | 'remove' | 'upgrade' | 'change' | undefined })[];
-  readonly risks: readonly { readonly title: string; readonly tone: Tone; readonly rows: readonly Row[] }[];
+  /** What a run does, in whole sentences. */
+  readonly outcomes: readonly {
+    readonly change: 'add' | 'remove' | 'upgrade' | 'change' | undefined;
+    readonly text: string;
+  }[];
+  /** What it erases, interrupts and needs, in whole sentences. */
+  readonly consequences: readonly Note[];
   /** Nodes with the same differences share an entry. */
   readonly differences: readonly {
     readonly nodes: string;
@@ -305,6 +340,8 @@ export interface RunView extends RunSummary {
 }
 
 export interface BootsView {
+  /** True if the file has a machine boot from the network. */
+  readonly isInFile: boolean;
   /** The latest boot of each machine, newest first. */
   readonly lanes: readonly Lane[];
 }

@@ -9,7 +9,7 @@ import {
   type ServiceObservation,
 } from '../../observe/facts/observation.ts';
 import type { Badge, DiskView, Facts, LogView, NodeView, Note } from './model.ts';
-import { causeNote } from './cluster-view.ts';
+import { causeNote, growthNotes } from './cluster-view.ts';
 import { nodeUsage } from './usage-view.ts';
 
 export function nodeView(result: PollResult, seen: NodeObservation, details: MachineDetails): NodeView {
@@ -31,6 +31,7 @@ export function nodeView(result: PollResult, seen: NodeObservation, details: Mac
     })),
     notes: [
       ...result.causes.filter(({ nodes }) => nodes.includes(seen.node)).map(causeNote),
+      ...growthNotes(result, seen.node),
       ...details.unread.map((text): Note => ({ tone: 'warning', text })),
     ],
   };
@@ -111,7 +112,7 @@ function disksOf(facts: NodeFacts, { partitions = [], mounts = [] }: MachineDeta
                   ? 'other'
                   : 'volume',
           sizeBytes: partition.sizeBytes,
-          usedBytes: mount && mount.sizeBytes - mount.availableBytes,
+          use: mount && { usedBytes: mount.sizeBytes - mount.availableBytes, totalBytes: mount.sizeBytes },
           mountedAt: mount?.mountedOn,
         };
       }),

@@ -1,13 +1,14 @@
-/** Builds the plan's web view: outcomes and risks as in the terminal, plus all differences and steps. */
-import { imageDifferences } from '../../app/views/images.ts';
-import { planHeadline, emptyPlanText, outcomeRows } from '../../app/views/plan-outcomes.ts';
-import { isRisk, risksOf, type RiskRow } from '../../app/views/plan-risks.ts';
-import { effectOf } from '../../app/views/plan-settings.ts';
+/** Builds the plan's web view: the differences, outcomes and consequences, and all steps. */
+import { planHeadline, emptyPlanText } from '../../app/views/plan-outcomes.ts';
+import { isRisk } from '../../app/views/plan-risks.ts';
 import { totalEstimateMs } from '../../app/views/plan-stages.ts';
-import { namesIn, type PlanViewInput } from '../../app/views/plan-view-input.ts';
+import { consequencesOf, outcomeSentences } from '../../app/views/plan-sentences.ts';
+import type { OpenedClusterContext } from '../../app/watch/session.ts';
+import { PlanEdits } from './plan-edits.ts';
+import type { PlanViewInput } from '../../app/views/plan-view-input.ts';
 import type { PollResult } from '../../app/watch/state.ts';
 import { roughDuration } from '../../base/duration.ts';
-import { groupBy, nodeNames } from '../../base/node-names.ts';
+import { nodeNames } from '../../base/node-names.ts';
 import { counted } from '../../base/plural.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { applyConfig } from '../../lifecycle/bring-up/index.ts';
@@ -17,16 +18,11 @@ import {
   isEmpty,
   kindOf,
   pendingDifferences,
-  sends,
   type Impact,
   type Plan,
   type Step,
 } from '../../lifecycle/core/index.ts';
-import { valueOf } from '../../observe/facts/observation.ts';
-import { withContentShown, type ConfigDifference } from '../../observe/machine-config/diff.ts';
-import type { Badge, Difference, Note, PlanView, Row, Tone } from './model.ts';
-import { memoizeByObject } from '../../base/once.ts';
-import { asWritten } from '../../observe/machine-config/as-written.ts';
+import type { Badge, Note, PlanView, Tone } from './model.ts';
 
 /** Nodes of the cluster that do not answer. Their steps are only a precaution: they install a machine that comes back blank. */
 function silentNodes({ steps }: Plan): readonly string[] {
@@ -62,9 +58,21 @@ export function planBadge(result: PollResult): Badge {
     : { word: 'in sync', tone: 'good' };
 }
 
-export const planView = memoizeByObject((result: PollResult): PlanView => {
+type Bundle = OpenedClusterContext['bundle'];
+
+const views = new WeakMap<PollResult, PlanView>();
+
+/** The bundle is needed only to trace settings to their lines. */
+export function planView(result: PollResult, bundle: Bundle): PlanView {
+  const view = views.get(result) ?? buildPlanView(result, bundle);
+  views.set(result, view);
+  return view;
+}
+
+function buildPlanView(result: PollResult, bundle: Bundle): PlanView {
   const { plan, spec: cluster, observation } = result;
   const input: PlanViewInput = { plan, cluster, observation, isVerbose: true };
+  const edits = new PlanEdits(input, bundle);
   const hasSteps = plan.steps.length > 0;
   const [{ tone }, silent] = [planBadge(result), silentNodes(plan)];
   const tones = { error: 'bad', warning: 'warning', notice: 'idle' } as const;
@@ -73,9 +81,9 @@ export const planView = memoizeByObject((result: PollResult): PlanView => {
     tone,
     duration: hasSteps && awaitedNodes(plan.steps).length === 0 ? roughDuration(totalEstimateMs(input)) : undefined,
     command: hasSteps ? `ichor apply --file ${shellWord(cluster.file)}` : undefined,
-    outcomes: outcomeRows(input).map(({ change, names, text, note }) => ({ change, label: names, text, note })),
-    risks: riskSections(input),
-    differences: differencesOf(input),
+    outcomes: outcomeSentences(input),
+    consequences: consequencesOf(input),
+    differences: edits.differences(),
     steps: plan.steps.map((step, index) => ({
       number: index + 1,
       node: step.node ?? 'cluster',
@@ -84,7 +92,7 @@ export const planView = memoizeByObject((result: PollResult): PlanView => {
         silent.includes(step.node ?? '') && impactTone(step.impact) === 'bad'
           ? { word: 'only if blank', tone: 'idle' }
           : { word: step.impact, tone: impactTone(step.impact) },
-      reason: `${step.reason.fact}${step.reason.spec === undefined ? '' : ` (${step.reason.spec})`}`,
+      reason: edits.reasonOf(step),
     })),
     notes: plan.findings
       .filter((finding) => !hasSteps || !isRisk(finding))
@@ -94,7 +102,7 @@ export const planView = memoizeByObject((result: PollResult): PlanView => {
         hint,
       })),
   };
-});
+}
 
 function headlineOf(input: PlanViewInput): string {
   if (input.plan.steps.length > 0) return planHeadline(input).replace(/^./, (first) => first.toUpperCase());
@@ -108,76 +116,4 @@ function silentHeadline(silent: readonly string[]): string {
 function impactTone(impact: Impact): Tone {
   if (impact === 'none' || impact === 'live') return 'idle';
   return impact === 'destroys' || impact === 'reinstall' ? 'bad' : 'warning';
-}
-
-function riskSections(input: PlanViewInput): PlanView['risks'] {
-  const { plan } = input;
-  const risks = risksOf(input);
-  const rows = (own: readonly RiskRow[]): readonly Row[] => own.map(({ label, text, note }) => ({ label, text, note }));
-  const sentences = (texts: readonly string[]): readonly Row[] => rows(texts.map((text) => ({ label: '', text })));
-  const held = [...groupBy(plan.held ?? [], ({ until }) => until)].map(([until, steps]) => ({
-    title: `Waits for its maintenance window, ${until}`,
-    tone: 'idle' as const,
-    rows: rows(
-      outcomeRows({ ...input, plan: { ...plan, steps: steps.map(({ step }) => step) } }).map(
-        ({ names, text, note }) => ({ label: names, text, note }),
-      ),
-    ),
-  }));
-  const sections: PlanView['risks'] = [
-    { title: 'Data that will be erased', tone: 'bad', rows: rows(risks.erased) },
-    { title: 'Cannot be undone', tone: 'bad', rows: sentences(risks.irreversible) },
-    { title: 'Needs your consent', tone: 'warning', rows: rows(risks.missingConsents) },
-    { title: 'Unavailable', tone: 'warning', rows: sentences(risks.unavailable) },
-    { title: 'Before', tone: 'idle', rows: sentences(risks.before) },
-    { title: 'Gates, for each node that goes down', tone: 'idle', rows: rows(risks.gates) },
-    ...held,
-  ];
-  return sections.filter((section) => section.rows.length > 0);
-}
-
-/** The observer has already hidden the values that may be secret. */
-export function differenceOf(difference: ConfigDifference): Difference {
-  const { document, path, change, from, to } = withContentShown(difference);
-  return {
-    place: [document === 'v1alpha1' ? '' : document, path].join(' ').trim(),
-    change,
-    from,
-    to,
-    effect: effectOf(difference),
-  };
-}
-
-function differencesOf(input: PlanViewInput): PlanView['differences'] {
-  const { plan, cluster, observation } = input;
-  const steps = groupBy([...plan.steps, ...(plan.held ?? []).map(({ step }) => step)], ({ node }) => node);
-  const shown = (node: string, differences: readonly ConfigDifference[]): readonly Difference[] =>
-    differences.flatMap((one) => asWritten(cluster, node, one)).map(differenceOf);
-  const changed = observation.nodes.map(({ node, facts }) => {
-    const all = valueOf(facts.config)?.differences ?? [];
-    const sent = all.filter((one) => steps.get(node)?.some((step) => sends(step, one)));
-    return { node, why: undefined, settings: shown(node, sent) };
-  });
-  // A difference without effect is no news beside the steps that change its node.
-  const listed = plan.differences.filter(({ node, isInert }) => isInert !== true || !steps.has(node));
-  const left = listed.map(({ node, why, differences }) => {
-    // Name the differing extensions, which schematic ids alone do not show.
-    const ofImage = differences.some(({ document }) => document === 'image')
-      ? imageDifferences(
-          cluster,
-          cluster.nodes.filter(({ name }) => name === node),
-          observation,
-        ).flatMap(({ text }) => text)
-      : [];
-    return { node, why: [why, ...ofImage].join('; '), settings: shown(node, differences) };
-  });
-  const all = [...changed, ...left].filter(({ settings }) => settings.length > 0);
-  return [...groupBy(all, ({ why, settings }) => JSON.stringify([why, settings])).values()].map((alike) => ({
-    nodes: namesIn(
-      input,
-      alike.map(({ node }) => node),
-    ),
-    why: alike[0].why,
-    settings: alike[0].settings,
-  }));
 }

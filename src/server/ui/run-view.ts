@@ -1,18 +1,21 @@
 /** Builds the timelines of runs and network boots, from the same events that the terminal shows. */
-import { BOOT_TEXTS, nameOfMachine } from '../../app/views/boots.ts';
+import { BOOT_TEXTS, bootsFromNetwork, nameOfMachine } from '../../app/views/boots.ts';
 import { advance, CLUSTER_ROW, EMPTY_PROGRESS, withoutPrefix, type StepProgress } from '../../app/views/progress.ts';
 import { describeEvent, isWorthShowing } from '../../app/views/run-events.ts';
 import { boardRows } from '../../app/views/run-rows.ts';
 import { shortCommit } from '../../base/git-history.ts';
-import { groupBy } from '../../base/node-names.ts';
-import { kindOf, withoutNodeName, type RunEvent, type RunExit } from '../../lifecycle/core/index.ts';
+import { groupBy, nodeNames } from '../../base/node-names.ts';
+import { kindOf, outcomeOf, withoutNodeName, type RunEvent, type RunExit } from '../../lifecycle/core/index.ts';
 import { stuckMachine, type BootStep, type Timelines } from '../../netboot/boot/timeline.ts';
+import type { Cluster } from '../../spec/model.ts';
 import type { Badge, BootsView, Lane, RunSummary, RunView, Span } from './model.ts';
 
 /** The first and the last event of a run. */
 export interface RunBounds {
   readonly first: RunEvent & { readonly kind: 'run-started' };
   readonly title: string | undefined;
+  /** What the finished steps have changed, in sentences. */
+  readonly changes?: string | undefined;
   /** The time of the first event of a step. */
   readonly beganAt: number | undefined;
   readonly last: Pick<RunEvent, 'time' | 'seq'>;
@@ -51,9 +54,37 @@ export function runTitle(events: readonly RunEvent[]): string | undefined {
   return plans.length > 0 && isDone ? 'No changes' : undefined;
 }
 
+const VERBS = { add: 'added', remove: 'removed', upgrade: 'upgraded', change: 'changed' } as const;
+
+/** `The run upgraded cp-1 w-1.` Each node is named once, with the greatest change. Undefined if the journal does not tell. */
+export function runChanges(events: readonly RunEvent[]): string | undefined {
+  let progress = EMPTY_PROGRESS;
+  for (const event of events) progress = advance(progress, event);
+  const done = [...progress.steps.values()].filter(({ state }) => state === 'done');
+  if (done.some(({ step }) => step === undefined)) return undefined;
+  const steps = done.flatMap(({ step }) => (step === undefined || step.impact === 'none' ? [] : step));
+  const subjects = [...groupBy(steps, (step) => (outcomeOf(step).isOfCluster ? undefined : step.node))];
+  const parts = [
+    ...groupBy(subjects, ([node, own]) =>
+      node === undefined
+        ? undefined
+        : Object.entries(VERBS).find(([change]) => own.some((step) => outcomeOf(step).change === change))?.[1],
+    ),
+  ].flatMap(([verb, alike]) => (verb === undefined ? [] : `${verb} ${nodeNames(alike.map(([node = '']) => node))}`));
+  if (parts.length > 0) return `The run ${parts.join(', and ')}.`;
+  return steps.length > 0 ? 'The run changed objects in the cluster, and no node.' : 'The run changed nothing.';
+}
+
+/** Every successful `apply` ends with "NAME is up", which tells one run from no other. Its remark stays. */
+function resultText({ exit, message }: NonNullable<RunBounds['finished']>, changes: string | undefined): string {
+  const [isUp, remark] = /^\S+ is up(?:; (.*))?$/s.exec(message) ?? [];
+  if (exit !== 0 || isUp === undefined || changes === undefined) return message;
+  return remark === undefined ? changes : `${changes} Still open: ${remark}`;
+}
+
 /** Runs hold an exclusive lock, so an unfinished run is dead once a newer one has started. */
 export function runSummary(
-  { first, title, beganAt, last, finished, lastActivityAt, shiftMs }: RunBounds,
+  { first, title, changes, beganAt, last, finished, lastActivityAt, shiftMs }: RunBounds,
   now: number,
   isNewest: boolean,
 ): RunSummary {
@@ -70,7 +101,7 @@ export function runSummary(
       ...head,
       ...(ENDINGS[finished.exit] ?? { word: 'failed', tone: 'bad' }),
       endedAt: finished.time + shiftMs,
-      message: finished.message,
+      message: resultText(finished, changes),
     };
   if (isNewest && now - lastActivityAt < SILENCE_MS)
     return { ...head, ...(title !== undefined && beganAt === undefined ? WAITING : RUNNING), endedAt: undefined };
@@ -154,7 +185,7 @@ const FINAL_STEP_BADGES: Readonly<Partial<Record<BootStep, Badge>>> = {
   waits: { word: 'waiting', tone: 'warning' },
 };
 
-export function bootsView(timelines: Timelines, now: number): BootsView {
+export function bootsView(timelines: Timelines, now: number, cluster?: Cluster): BootsView {
   const lanes = [...timelines.values()].flatMap((timeline): Lane[] => {
     const { steps } = timeline;
     const last = steps.at(-1);
@@ -182,5 +213,6 @@ export function bootsView(timelines: Timelines, now: number): BootsView {
       },
     ];
   });
-  return { lanes: lanes.toReversed() };
+  const isInFile = cluster !== undefined && bootsFromNetwork(cluster);
+  return { isInFile, lanes: lanes.toReversed() };
 }

@@ -8,7 +8,7 @@ import { bindEvent } from '../../lifecycle/subjects.ts';
 import type { Journal } from '../../store/journal.ts';
 import type { RunSummary, RunsView, RunView } from './model.ts';
 import { ExpiringCache } from './recent.ts';
-import { RunViewBuilder, runSummary, runTitle, type RunBounds } from './run-view.ts';
+import { RunViewBuilder, runChanges, runSummary, runTitle, type RunBounds } from './run-view.ts';
 
 const MAX_RUNS = 100;
 const JOURNAL_CACHE_MS = 700;
@@ -98,7 +98,14 @@ export class RunReader {
     const beganAt = events.find(({ step }) => step !== undefined)?.time;
     const ends =
       first.kind === 'run-started'
-        ? { first, title: runTitle(events), beganAt, finished, ...this.#timesOf(last, before, finished === undefined) }
+        ? {
+            first,
+            title: runTitle(events),
+            changes: finished && runChanges(events),
+            beganAt,
+            finished,
+            ...this.#timesOf(last, before, finished === undefined),
+          }
         : null;
     known.set(id, ends);
     return ends;

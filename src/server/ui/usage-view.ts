@@ -2,6 +2,7 @@
 import type { NodeLoad, NodePods } from '../../app/nodes/node-usage.ts';
 import type { PollResult } from '../../app/watch/state.ts';
 import { isDataMount } from '../../health/gather/node.ts';
+import { nodeIn, valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
 import type { NodeUsage, PodsView, UsageView } from './model.ts';
 
 /** Limits load queries, so that an open page does not double the cost of watching a large cluster. */
@@ -26,7 +27,7 @@ export function usageView(result: PollResult, loads: ReadonlyMap<string, NodeLoa
   };
 }
 
-export function nodeUsage({ evidence }: PollResult, name: string, load: NodeLoad | undefined): NodeUsage {
+export function nodeUsage({ evidence, observation }: PollResult, name: string, load: NodeLoad | undefined): NodeUsage {
   const { memory, etcd, config, facts } = evidence.nodes.find((node) => node.name === name) ?? {};
   const cpu = evidence.kubernetes?.nodes.find((node) => node.name === facts?.kubernetesNode?.name)?.allocatable['cpu'];
   return {
@@ -37,14 +38,16 @@ export function nodeUsage({ evidence }: PollResult, name: string, load: NodeLoad
     uptimeMs: load?.uptimeMs,
     memory: memory && { usedBytes: memory.totalBytes - memory.availableBytes, totalBytes: memory.totalBytes },
     etcd: etcd && config && { usedBytes: etcd.sizeBytes, totalBytes: config.etcdQuotaBytes },
-    disk: fullestVolume(load),
+    disk: fullestVolume(load, nodeIn(observation, name)),
   };
 }
 
-function fullestVolume(load: NodeLoad | undefined): NodeUsage['disk'] {
+function fullestVolume(load: NodeLoad | undefined, seen: NodeObservation | undefined): NodeUsage['disk'] {
+  const volumes = (seen && valueOf(seen.facts.volumes)) ?? [];
   return load?.mounts
     ?.filter((mount) => isDataMount(mount) && mount.sizeBytes > 0)
     .map(({ mountedOn, sizeBytes, availableBytes }) => ({
+      volume: volumes.find(({ mountedAt }) => mountedAt === mountedOn)?.id ?? mountedOn,
       mountedAt: mountedOn,
       usedBytes: sizeBytes - availableBytes,
       totalBytes: sizeBytes,
@@ -52,15 +55,24 @@ function fullestVolume(load: NodeLoad | undefined): NodeUsage['disk'] {
     .toSorted((left, right) => right.usedBytes / right.totalBytes - left.usedBytes / left.totalBytes)[0];
 }
 
-export function podsView({ count, unready }: NodePods, now: number): PodsView {
+export function podsView({ unready, others }: NodePods, now: number): PodsView {
+  type Pod = PodsView['pods'][number];
   return {
-    count,
-    pods: unready.map(({ name, reason, unreadyMs, messages }) => ({
-      name,
-      word: reason === 'Running' ? 'not ready' : reason,
-      tone: /BackOff|Err|OOM/.test(reason) ? 'bad' : 'warning',
-      since: unreadyMs === undefined ? undefined : now - unreadyMs,
-      message: messages[0] ?? '',
-    })),
+    pods: [
+      ...unready.map(({ name, reason, unreadyMs, messages }): Pod => ({
+        name,
+        word: reason === 'Running' ? 'not ready' : reason,
+        tone: /BackOff|Err|OOM/.test(reason) ? 'bad' : 'warning',
+        since: unreadyMs === undefined ? undefined : now - unreadyMs,
+        message: messages[0] ?? '',
+      })),
+      ...others.map(({ name, state, since }): Pod => ({
+        name,
+        word: state,
+        tone: state === 'ready' ? 'good' : 'idle',
+        since,
+        message: '',
+      })),
+    ],
   };
 }

@@ -41,6 +41,7 @@ export const ROUTES: Readonly<Record<string, Route>> = {
   'clusters/:cluster/runs/:id': (answers, { cluster, id }) => answers.run(cluster, id),
   'clusters/:cluster/nodes/:id': (answers, { cluster, id }) => answers.node(cluster, id),
   'clusters/:cluster/nodes/:id/pods': (answers, { cluster, id }) => answers.pods(cluster, id),
+  'clusters/:cluster/nodes/:id/claims': (answers, { cluster, id }) => answers.claims(cluster, id),
   'clusters/:cluster/nodes/:id/logs': (answers, { cluster, id }, { name }) => answers.log(cluster, id, name),
   'clusters/:cluster/nodes/:id/config': (answers, { cluster, id }) => answers.config(cluster, id),
 };

@@ -338,7 +338,7 @@ test('an alert has its start, and stays in the list when it has ended', async ()
   );
   const [usage] = (await view.json('clusters/home/usage')).nodes;
   expect(usage).toMatchObject({ load: [0.1, 0.1, 0.1], etcd: { totalBytes: 2 ** 31 } });
-  expect(usage.disk).toMatchObject({ mountedAt: '/var' });
+  expect(usage.disk).toMatchObject({ volume: 'EPHEMERAL', mountedAt: '/var' });
   expect(cluster.notes[0].began).toEqual({ since, mayBeOlder: false });
   expect(usage.uptimeMs).toBeLessThan(700_000);
 });
@@ -351,11 +351,15 @@ test('a new Talos version in the file is one alert and a plan, and no fault', as
 
   const { notes } = await view.json('clusters/home');
   const { alerts } = await view.json('clusters/home/alerts');
-  const { outcomes, differences } = await view.json('clusters/home/plan');
+  const { outcomes, differences, consequences, steps } = await view.json('clusters/home/plan');
 
   expect(notes).toEqual([]);
   expect(alerts).toMatchObject([{ name: 'Drift', text: expect.stringContaining('differ from the file') }]);
   expect(outcomes).toContainEqual(expect.objectContaining({ change: 'upgrade' }));
+  const where = `${HOME}:${(own.texts['home'] ?? '').split('\n').findIndex((line) => line.startsWith('talos:')) + 1}`;
+  expect(differences[0].settings[0]).toMatchObject({ place: 'talos', to: 'v1.14.7', where });
+  expect(steps).toContainEqual(expect.objectContaining({ reason: expect.stringContaining(`(${where})`) }));
+  expect(consequences).toContainEqual({ tone: 'idle', text: 'Beforehand, Ichor takes an etcd backup.' });
   expect(differences).not.toContainEqual(expect.objectContaining({ why: expect.any(String) }));
 });
 
@@ -386,4 +390,17 @@ test('a dead node is no pending change and no reinstall, but an edit beside it i
     (await view.json('clusters/home/runs')).runs.find(({ word }: RunSummary) => word === 'done'),
   );
   expect(run.title).toMatch(/^Change 1 setting|rack/);
+});
+
+test('the view marks newer versions from the last lookup, and says what the backups lack', async () => {
+  const feeds = { 'factory.talos.dev': { asOf: '2099-01-02T00:00:00.000Z', releases: [{ version: 'v1.14.99' }] } };
+  fleet.write('releases.json', JSON.stringify({ v: 1, feeds }));
+  const view = await served(`ui ${HOME}`);
+
+  const { updates } = await view.json('clusters/home');
+  const { notes } = await view.json('clusters/home/protection');
+
+  expect(updates[0]).toMatchObject({ name: 'talos', newer: 'v1.14.99', knownFrom: 'lookup of 2099-01-02' });
+  expect(JSON.stringify(notes)).toMatch(/schedules no backup.*no data of any volume/);
+  expect((await view.json('clusters/home/boots')).isInFile).toBe(false);
 });

@@ -1,0 +1,69 @@
+/** Reads on demand which PersistentVolumeClaims have their data on a node, and on which of its volumes. */
+import { loadOf } from '../../kubernetes/drain/load.ts';
+import { podName } from '../../kubernetes/drain/pods.ts';
+import type { ClusterLoad } from '../../kubernetes/drain/preview.ts';
+import { map, text } from '../../kubernetes/objects.ts';
+import { volumeOf } from '../../kubernetes/persistent-volumes.ts';
+import type { LiveObject } from '../../kubernetes/port.ts';
+import { nodeObjectName, volumeAt } from '../../lifecycle/core/index.ts';
+import { nodeIn, valueOf, type Observation } from '../../observe/facts/observation.ts';
+import type { Host } from '../environment/host.ts';
+import type { AccessRequest } from './access.ts';
+import { withKubernetes } from './node-usage.ts';
+
+export interface NodeClaim {
+  /** NAMESPACE/NAME */
+  readonly name: string;
+  readonly size: string;
+  /** `u-data`, `a replica on u-longhorn`, or the storage driver. */
+  readonly place: string;
+  /** The node's pods that mount it. */
+  readonly pods: readonly string[];
+}
+
+/** Includes the claims that the node's pods mount from elsewhere. Of the pods, only the node's own are listed. */
+export function readNodeClaims(
+  host: Host,
+  request: AccessRequest,
+  observation: Observation,
+  node: string,
+): Promise<readonly NodeClaim[]> {
+  return withKubernetes(host, request, observation, async (session) => {
+    const options = { signal: host.signal };
+    const volumes = await session.objects.list({ apiVersion: 'v1', plural: 'persistentvolumes' }, options);
+    if (volumes.length === 0) return [];
+    const hasLonghorn = volumes.some((volume) => volumeOf(volume).driver === 'driver.longhorn.io');
+    const ofLonghorn = (plural: string) =>
+      hasLonghorn ? session.objects.list({ apiVersion: 'longhorn.io/v1beta2', plural }, options) : [];
+    const fieldSelector = `spec.nodeName=${nodeObjectName(node, observation)}`;
+    const [nodes, pods, longhorn, replicas, longhornNodes] = await Promise.all([
+      session.nodes(options),
+      session.objects.list({ apiVersion: 'v1', plural: 'pods', fieldSelector }, options),
+      ofLonghorn('volumes'),
+      ofLonghorn('replicas'),
+      ofLonghorn('nodes'),
+    ]);
+    const load = loadOf(nodes, { pods, budgets: [], volumes, longhorn, replicas, longhornNodes });
+    return volumes
+      .flatMap((volume) => claimOn(node, volume, load, observation) ?? [])
+      .toSorted((left, right) => left.name.localeCompare(right.name));
+  });
+}
+
+function claimOn(name: string, volume: LiveObject, load: ClusterLoad, observation: Observation): NodeClaim | undefined {
+  const { claim, driver, handle } = volumeOf(volume);
+  const [node, facts] = [nodeObjectName(name, observation), nodeIn(observation, name)?.facts];
+  const pods = load.pods.filter(({ namespace, claims }) => claims.some((one) => `${namespace}/${one}` === claim));
+  const replica = load.replicated?.find(({ id }) => id === handle)?.replicas.find((one) => one.node === node);
+  if (load.localClaims.get(claim) !== node && replica === undefined && pods.length === 0) return undefined;
+  const path = replica?.path ?? load.claimPaths?.get(claim);
+  // A node that is off reports no volumes.
+  const holder = path && (volumeAt(path, (facts && valueOf(facts.volumes)) ?? [])?.id ?? path);
+  const isReleased = text(map(volume, 'status'), 'phase') === 'Released';
+  return {
+    name: isReleased ? `${claim} (deleted, its data stays)` : claim,
+    size: text(map(map(volume, 'spec'), 'capacity'), 'storage') ?? '-',
+    place: holder ? `${replica === undefined ? '' : 'a replica on '}${holder}` : driver,
+    pods: isReleased ? [] : pods.map(podName),
+  };
+}

@@ -1,0 +1,64 @@
+/** Finds the lines of the user's files that ask for a plan's changes. */
+import { memoizeByObject } from '../../base/once.ts';
+import type { SourcePosition } from '../../base/errors.ts';
+import { isWithinPath, type ConfigDifference } from '../../observe/machine-config/diff.ts';
+import { renderInput } from '../../observe/machine-config/render-nodes.ts';
+import { settingsOfFile, type FileSetting } from '../../render/provenance.ts';
+import type { Cluster, NodeSpec } from '../../spec/model.ts';
+import { samplesFor } from '../../spec/node-features.ts';
+import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
+import { OLDER_FORMAT } from './plan-settings.ts';
+
+/** Tracing renders a node's config many times, so a large cluster gets lines only for the nodes that are asked for first. */
+const MAX_TRACES = 24;
+
+type Line = Pick<FileSetting, 'document' | 'path' | 'where'>;
+
+const tracesOf = memoizeByObject((_cluster: Cluster) => new Map<string, readonly Line[]>());
+
+/** `cluster.yaml:17`. A setting that was removed has no line, nor has a default. */
+export function linesOfSetting(
+  { cluster, bundle }: { readonly cluster: Cluster; readonly bundle: SecretsBundle },
+  node: string,
+  { document, path, change }: ConfigDifference,
+): readonly string[] {
+  const spec = cluster.nodes.find(({ name }) => name === node);
+  if (spec === undefined || change === 'removed') return [];
+  const traces = tracesOf(cluster);
+  for (const talos of [spec.talos, OLDER_FORMAT]) {
+    const key = `${node} ${talos}`;
+    if (!traces.has(key) && traces.size >= MAX_TRACES) break;
+    const lines = traces.get(key) ?? trace(cluster, { ...spec, talos }, bundle);
+    traces.set(key, lines);
+    const own = lines.filter(
+      (one) => one.document === document && (isWithinPath(one.path, path) || isWithinPath(path, one.path)),
+    );
+    if (own.length > 0) return [...new Set(own.map(({ where }) => lineText(where)))];
+  }
+  return [];
+}
+
+function trace(cluster: Cluster, node: NodeSpec, bundle: SecretsBundle): readonly Line[] {
+  try {
+    const settings = settingsOfFile(renderInput(cluster, node, { bundle, features: samplesFor(cluster) }));
+    return settings.map(({ document, path, where }) => ({ document, path, where }));
+  } catch {
+    // A patch may exist only in the newer format.
+    return [];
+  }
+}
+
+/** The line of a key, or of the nearest key above it, down to `depth` keys. */
+export function linesOfKey(
+  cluster: Cluster,
+  path: readonly (string | number)[],
+  depth = path.length,
+): readonly string[] {
+  const where = cluster.originOf(path)?.where;
+  if (where !== undefined) return [lineText(where)];
+  return path.length > depth ? linesOfKey(cluster, path.slice(0, -1), depth) : [];
+}
+
+function lineText({ file, line }: SourcePosition): string {
+  return `${file}:${line}`;
+}

@@ -1,0 +1,185 @@
+/** The edit behind a plan: what differs between the file and the cluster, and which lines ask for it. */
+import { componentsOf, type Component } from '../../app/outdated/components.ts';
+import { compare, isExact } from '../../app/outdated/updates.ts';
+import { linesOfKey, linesOfSetting } from '../../app/views/edited-lines.ts';
+import { imageDifferences } from '../../app/views/images.ts';
+import { listed } from '../../app/views/plan-sentences.ts';
+import { effectOf } from '../../app/views/plan-settings.ts';
+import { namesIn, type PlanViewInput } from '../../app/views/plan-view-input.ts';
+import { groupBy } from '../../base/node-names.ts';
+import { outcomeOf, sends, traitsOf, type Step } from '../../lifecycle/core/index.ts';
+import { nodeIn, valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
+import { asWritten } from '../../observe/machine-config/as-written.ts';
+import { withContentShown, type ConfigDifference } from '../../observe/machine-config/diff.ts';
+import type { Difference, PlanView } from './model.ts';
+
+const MAX_LINES = 3;
+
+type Bundle = Parameters<typeof linesOfSetting>[0]['bundle'];
+
+interface Edit {
+  readonly shown: Difference;
+  readonly lines: readonly string[];
+}
+
+export class PlanEdits {
+  readonly #input: PlanViewInput;
+  readonly #bundle: Bundle;
+  readonly #steps: ReadonlyMap<string | undefined, readonly Step[]>;
+  readonly #components: readonly Component[];
+
+  constructor(input: PlanViewInput, bundle: Bundle) {
+    const { plan, cluster, observation } = input;
+    this.#input = input;
+    this.#bundle = bundle;
+    this.#steps = groupBy([...plan.steps, ...(plan.held ?? []).map(({ step }) => step)], ({ node }) => node);
+    this.#components = this.#steps.size === 0 ? [] : componentsOf(cluster, observation);
+  }
+
+  /** Nodes with the same differences share an entry. */
+  differences(): PlanView['differences'] {
+    const { plan, observation } = this.#input;
+    const changed = observation.nodes.map((seen) => {
+      const steps = this.#steps.get(seen.node) ?? [];
+      const edits = [...this.#versions(seen), ...this.#image(seen.node, steps), ...this.#sent(seen.node, steps)];
+      return { node: seen.node, why: undefined, edits };
+    });
+    // A difference without effect is no news beside the steps that change its node.
+    const left = plan.differences
+      .filter(({ node, isInert }) => isInert !== true || !this.#steps.has(node))
+      .map(({ node, why, differences }) => {
+        // Name the differing extensions, which schematic ids alone do not show.
+        const ofImage = differences.some(({ document }) => document === 'image') ? this.#imageTexts(node) : [];
+        return { node, why: [why, ...ofImage].join('; '), edits: this.#settings(node, differences) };
+      });
+    const all = [...changed, ...left].filter(({ edits }) => edits.length > 0);
+    const groups = groupBy(all, ({ why, edits }) => JSON.stringify([why, edits.map(({ shown }) => shown)]));
+    const addons = this.#components.flatMap((one) => (one.nodes === undefined ? this.#addonVersion(one) : []));
+    return [
+      ...[...groups.values()].map((alike) => ({
+        nodes: listed(
+          namesIn(
+            this.#input,
+            alike.map(({ node }) => node),
+          ),
+        ),
+        why: alike[0].why,
+        settings: alike[0].edits.map(({ shown }, index) => ({
+          ...shown,
+          where: linesText(alike.flatMap(({ edits }) => edits[index]?.lines ?? [])),
+        })),
+      })),
+      ...(addons.length === 0
+        ? []
+        : [
+            {
+              nodes: 'the cluster',
+              why: undefined,
+              settings: addons.map(({ shown, lines }) => ({ ...shown, where: linesText(lines) })),
+            },
+          ]),
+    ];
+  }
+
+  /** The step's fact, with the lines that ask for it. The node's own line is the edit only if the node is new. */
+  reasonOf(step: Step): string {
+    const { cluster } = this.#input;
+    const { node = '', reason } = step;
+    const { setsVersion: version, enrollsMachine } = traitsOf(step);
+    const isNewVersion = version !== undefined && version.from !== version.to;
+    const where = linesText([
+      ...(enrollsMachine ? linesOfKey(cluster, ['nodes', node]) : []),
+      ...(isNewVersion ? linesOfKey(cluster, ['nodes', node, version.product.toLowerCase()]) : []),
+      ...[...this.#image(node, [step]), ...this.#sent(node, [step])].flatMap(({ lines }) => lines),
+    ]);
+    return where === undefined ? reason.fact : `${reason.fact} (${where})`;
+  }
+
+  #versions({ node, reached, facts }: NodeObservation): readonly Edit[] {
+    const { cluster, plan } = this.#input;
+    const spec = cluster.nodes.find(({ name }) => name === node);
+    // A version that the plan leaves alone is listed with its reason.
+    const isLeft = plan.differences.some(
+      (one) => one.node === node && one.differences.some(({ document }) => document === 'image'),
+    );
+    if (spec === undefined || reached.kind !== 'secure' || !this.#steps.has(node)) return [];
+    const running = {
+      talos: isLeft ? undefined : valueOf(facts.talos),
+      kubernetes: valueOf(facts.kubernetesNode)?.kubelet,
+    };
+    return (['talos', 'kubernetes'] as const).flatMap((key) =>
+      versionEdit(key, running[key], spec[key], linesOfKey(cluster, ['nodes', node, key])),
+    );
+  }
+
+  #addonVersion({ name, path, file, running, unwritable }: Component): readonly Edit[] {
+    if (unwritable !== undefined) return [];
+    return versionEdit(`${name} version`, running[0], file, linesOfKey(this.#input.cluster, path));
+  }
+
+  /** The extensions that the steps add to the node's image, or remove from it. */
+  #image(node: string, steps: readonly Step[]): readonly Edit[] {
+    const texts = new Set(steps.flatMap((step) => outcomeOf(step).settings ?? []));
+    return [...texts].flatMap((text): readonly Edit[] => {
+      const [, verb, name] = /^(add|remove) extension (\S+)$/.exec(text) ?? [];
+      if (name === undefined) return [];
+      const shown = { place: 'image.extensions', from: undefined, to: undefined, effect: undefined };
+      if (verb === 'remove') return [{ shown: { ...shown, change: 'removed', from: name }, lines: [] }];
+      const { cluster } = this.#input;
+      const written = cluster.nodes.find((one) => one.name === node)?.image.extensions ?? [];
+      const index = written.findIndex((one) => one === name || one.endsWith(`/${name}`) || name.endsWith(`/${one}`));
+      const lines = index < 0 ? [] : linesOfKey(cluster, ['nodes', node, 'image', 'extensions', index], 4);
+      return [{ shown: { ...shown, change: 'added', to: name }, lines }];
+    });
+  }
+
+  #imageTexts(node: string): readonly string[] {
+    const { cluster, observation } = this.#input;
+    const nodes = cluster.nodes.filter(({ name }) => name === node);
+    return imageDifferences(cluster, nodes, observation).flatMap(({ text }) => text);
+  }
+
+  /** The outcomes say what these settings need, so their effect is left out. */
+  #sent(node: string, steps: readonly Step[]): readonly Edit[] {
+    const seen = nodeIn(this.#input.observation, node);
+    const isSent = (one: ConfigDifference): boolean =>
+      steps.some((step) => sends(step, one) || Object.values(outcomeOf(step).documents ?? {}).includes(one.document));
+    const sent = ((seen && valueOf(seen.facts.config))?.differences ?? []).filter(isSent);
+    return this.#settings(node, sent).map(({ shown, lines }) => ({ shown: { ...shown, effect: undefined }, lines }));
+  }
+
+  #settings(node: string, differences: readonly ConfigDifference[]): readonly Edit[] {
+    const { cluster } = this.#input;
+    return differences.flatMap((difference) => {
+      const lines = linesOfSetting({ cluster, bundle: this.#bundle }, node, difference);
+      return asWritten(cluster, node, difference).map((one) => ({ shown: differenceOf(one), lines }));
+    });
+  }
+}
+
+function versionEdit(
+  place: string,
+  from: string | undefined,
+  to: string | undefined,
+  lines: readonly string[],
+): readonly Edit[] {
+  if (from === undefined || to === undefined || !isExact(from) || !isExact(to) || compare(from, to) === 0) return [];
+  return [{ shown: { place, change: 'changed', from, to, effect: undefined }, lines }];
+}
+
+function linesText(lines: readonly string[]): string | undefined {
+  const all = [...new Set(lines)];
+  return all.length === 0 ? undefined : `${all.slice(0, MAX_LINES).join(', ')}${all.length > MAX_LINES ? ', …' : ''}`;
+}
+
+/** The observer has already hidden the values that may be secret. */
+export function differenceOf(difference: ConfigDifference): Difference {
+  const { document, path, change, from, to } = withContentShown(difference);
+  return {
+    place: [document === 'v1alpha1' ? '' : document, path].join(' ').trim(),
+    change,
+    from,
+    to,
+    effect: effectOf(difference),
+  };
+}
