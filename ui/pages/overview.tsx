@@ -93,11 +93,13 @@ interface VersionProps {
 
 function Version({ of, running, cluster }: VersionProps) {
   const wanted = cluster[of];
-  const newer = cluster.updates.find((one) => one.name === of && one.newer !== undefined)?.newer;
+  const { newer, isUntested } = cluster.updates.find((one) => one.name === of && one.newer !== undefined) ?? {};
   return (
     <>
       {running.length > 0 && running.every((one) => one === wanted) ? 'as in the file' : `the file specifies ${wanted}`}
-      {newer !== undefined && <p class="newer">{newer} is available</p>}
+      {newer !== undefined && (
+        <p class="newer">{isUntested ? `${newer} is out, not tested` : `${newer} is available`}</p>
+      )}
     </>
   );
 }

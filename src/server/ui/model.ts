@@ -120,6 +120,8 @@ export interface UpdateView {
   readonly present: string;
   /** The newest compatible version. Undefined if all newer ones are held back. */
   readonly newer: string | undefined;
+  /** True if `newer` lies beyond Ichor's tables. A remark says why. */
+  readonly isUntested: boolean;
   readonly remarks: readonly string[];
   /** The list of releases, with its date. */
   readonly knownFrom: string;

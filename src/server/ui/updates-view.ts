@@ -18,18 +18,20 @@ export function updatesView(
     const newer = ifNewer(component, compatible);
     if (newer === undefined && heldBack === undefined) return [];
     const isShared = all.some((other) => other !== component && other.name === name);
+    // A patch release is no less tested than what runs.
+    const untested = newer === undefined || newer === patch ? [] : notTested;
     return {
       name,
       nodes: isShared && nodes !== undefined ? nodeNames(nodes.map((node) => node.name)) : undefined,
       present: (unwritable === undefined ? file : undefined) ?? running[0] ?? file ?? fallback ?? '-',
       newer,
+      isUntested: untested.length > 0,
       remarks: [
         ...(patch !== newer && ifNewer(component, patch) !== undefined
           ? [`The newest patch release is ${patch}.`]
           : []),
         ...(isNewMajor ? ['It is a new major version, which may need other values.'] : []),
-        // A patch release is no less tested than what runs.
-        ...(newer === undefined || newer === patch ? [] : notTested),
+        ...untested,
         ...(heldBack === undefined ? [] : [`${heldBack.version} is held back: ${heldBack.why}.`]),
       ],
       knownFrom: `${knowledge.from === 'cache' ? 'lookup' : "Ichor's list"} of ${knowledge.asOf.slice(0, 10)}`,
