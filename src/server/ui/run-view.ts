@@ -59,11 +59,12 @@ const VERBS = { add: 'added', remove: 'removed', upgrade: 'upgraded', change: 'c
 
 /** `The run upgraded cp-1 w-1.` Each node is named once, with the greatest change. Undefined if the journal does not tell. */
 export function runChanges(events: readonly RunEvent[]): string | undefined {
-  let progress = EMPTY_PROGRESS;
-  for (const event of events) progress = advance(progress, event);
-  const done = [...progress.steps.values()].filter(({ state }) => state === 'done');
-  if (done.some(({ step }) => step === undefined)) return undefined;
-  const steps = done.flatMap(({ step }) => (step === undefined || step.impact === 'none' ? [] : step));
+  const planned = new Map(
+    events.flatMap((event) => (event.kind === 'plan' ? event.plan.steps : [])).map((step) => [step.id, step]),
+  );
+  const done = events.flatMap((event) => (event.kind === 'step-done' ? [planned.get(event.step ?? '')] : []));
+  if (done.includes(undefined)) return undefined;
+  const steps = done.flatMap((step) => (step === undefined || step.impact === 'none' ? [] : step));
   const subjects = [...groupBy(steps, (step) => (outcomeOf(step).isOfCluster ? undefined : step.node))];
   const parts = [
     ...groupBy(subjects, ([node, own]) =>

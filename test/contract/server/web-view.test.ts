@@ -16,6 +16,10 @@ import type { RunSummary } from '../../../src/server/ui/model.ts';
 import { ROUTES } from '../../../src/server/ui/view.ts';
 import type { TalosNodeSession } from '../../../src/talos-api/port.ts';
 import { runInProcess } from '../../support/cli-in-process.ts';
+import { parseObjectPath } from '../../../src/sim/cluster/kinds.ts';
+import { writeObject } from '../../../src/sim/cluster/written-objects.ts';
+import { servedKinds } from '../../../src/sim/cluster/custom-kinds.ts';
+import { objectsWithData } from '../../support/pods-with-data.ts';
 import { poll } from '../../support/poll.ts';
 import { simulatedFleet, type CommandOptions, type SimulatedFleet } from '../../support/simulated-fleet.ts';
 
@@ -390,6 +394,7 @@ test('a dead node is no pending change and no reinstall, but an edit beside it i
     (await view.json('clusters/home/runs')).runs.find(({ word }: RunSummary) => word === 'done'),
   );
   expect(run.title).toMatch(/^Change 1 setting|rack/);
+  expect(run.message).not.toBe('home is up');
 });
 
 test('the view marks newer versions from the last lookup, and says what the backups lack', async () => {
@@ -403,4 +408,29 @@ test('the view marks newer versions from the last lookup, and says what the back
   expect(updates[0]).toMatchObject({ name: 'talos', newer: 'v1.14.99', knownFrom: 'lookup of 2099-01-02' });
   expect(JSON.stringify(notes)).toMatch(/schedules no backup.*no data of any volume/);
   expect((await view.json('clusters/home/boots')).isInFile).toBe(false);
+});
+
+test("a node's page names its pods, and its claims with their volume", async () => {
+  const own = await simulatedFleet({ home: 1 });
+  onTestFinished(() => own.close());
+  const simulation = own.simulation('home');
+  const kinds = Object.values(simulation.world().clusters).flatMap((one) => servedKinds(one, own.clock.now()));
+  for (const [path, object] of Object.entries(objectsWithData('node-0'))) {
+    const parsed = parseObjectPath(path, kinds);
+    if (parsed !== undefined) simulation.act('node-0', (turn) => writeObject(turn, parsed, JSON.stringify(object)));
+  }
+  const view = await served(`ui ${HOME}`, {}, own);
+
+  const { pods } = await view.json('clusters/home/nodes/node-0/pods');
+  const { claims } = await view.json('clusters/home/nodes/node-0/claims');
+
+  expect(pods).toContainEqual(expect.objectContaining({ name: 'kube-system/kube-apiserver-node-0', word: 'ready' }));
+  expect(claims).toEqual(
+    ['loose', 'pinned'].map((name) => ({
+      name: `kube-system/${name}`,
+      size: '1Gi',
+      place: 'EPHEMERAL',
+      pods: ['kube-system/db'],
+    })),
+  );
 });
