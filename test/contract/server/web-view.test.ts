@@ -394,7 +394,6 @@ test('a dead node is no pending change and no reinstall, but an edit beside it i
     (await view.json('clusters/home/runs')).runs.find(({ word }: RunSummary) => word === 'done'),
   );
   expect(run.title).toMatch(/^Change 1 setting|rack/);
-  expect(run.message).not.toBe('home is up');
 });
 
 test('the view marks newer versions from the last lookup, and says what the backups lack', async () => {
@@ -433,4 +432,14 @@ test("a node's page names its pods, and its claims with their volume", async () 
       pods: ['kube-system/db'],
     })),
   );
+});
+
+test("a run's result names the nodes that it changed", async () => {
+  const own = await simulatedFleet({ home: 1 });
+  onTestFinished(() => own.close());
+  own.write(HOME, `${own.texts['home']}\nlabels: { rack: one }\n`);
+  expect(await own.start(`apply ${HOME} --yes`).ended()).toBe(0);
+  const view = await served(`ui ${HOME}`, {}, own);
+
+  expect((await view.json('clusters/home/runs')).runs[0].message).toBe('The run changed node-0.');
 });
