@@ -14,6 +14,7 @@ import { discoveredVolumeKind, type DiscoveredVolume } from '../../talos-api/res
 import { nonEmptyField } from './filled.ts';
 import { extentsOn, largestGapBytes } from './free-space.ts';
 import type { ObservedDisk, SystemDisk } from './observation.ts';
+import { readPartitions } from './partitions.ts';
 import { optional } from '../../base/record.ts';
 
 /** Partitions that every install recreates. They hold no user data. */
@@ -22,10 +23,7 @@ const BOOT_PARTITIONS = new Set(['EFI', 'BIOS', 'BOOT', 'META']);
 const NOT_A_DISK = /^(loop|ram|zram|dm-)/;
 
 export async function readDisks(session: TalosNodeSession, options: CallOptions): Promise<readonly ObservedDisk[]> {
-  const [all, volumes] = await Promise.all([
-    readAll(session, diskKind, options),
-    readAll(session, discoveredVolumeKind, options),
-  ]);
+  const [all, volumes] = await Promise.all([readAll(session, diskKind, options), readPartitions(session, options)]);
   const disks = all.filter(({ name }) => !NOT_A_DISK.test(name));
   const hasGpt = (disk: Disk): boolean => volumes.some(({ name, content }) => name === disk.name && content === 'gpt');
   const devices = disks.every(hasGpt) ? [] : await readAll(session, blockDeviceKind, options);

@@ -1,8 +1,10 @@
+import { Code, ConnectError } from '@connectrpc/connect';
 import { stringify } from 'yaml';
 import { expect, test } from 'vitest';
 import { withEachFieldBlank } from '../../../test/support/blanked.ts';
 import { sessionOver } from '../../../test/support/router-session.ts';
 import { State } from '../../gen/proto/cosi/state_pb.ts';
+import { MachineService } from '../../gen/proto/machine/machine_pb.ts';
 import type { TalosNodeSession } from '../../talos-api/port.ts';
 import { whyNotAsDeclared } from '../../lifecycle/volumes/volume-needs.ts';
 import { readVolumes } from './volumes.ts';
@@ -13,16 +15,26 @@ const MIB = 2 ** 20;
 type Spec = Readonly<Record<string, unknown>>;
 
 /** A fake session. `resources` is keyed by the first segment of the resource type, then by id. */
-function session(resources: Readonly<Record<string, Readonly<Record<string, Spec>>>>): TalosNodeSession {
+function session(
+  resources: Readonly<Record<string, Readonly<Record<string, Spec>>>>,
+  files: Readonly<Record<string, string>> = {},
+): TalosNodeSession {
   return sessionOver((router) =>
-    router.service(State, {
-      list: async function* ({ namespace, type }) {
-        for (const [id, spec] of Object.entries(resources[type.split('.')[0] ?? ''] ?? {})) {
-          const metadata = { namespace, type, id, version: '1', phase: 'running' };
-          yield { resource: { metadata, spec: { yamlSpec: stringify(spec) } } };
-        }
-      },
-    }),
+    router
+      .service(MachineService, {
+        read: async function* ({ path }) {
+          if (files[path] === undefined) throw new ConnectError('not authorized', Code.PermissionDenied);
+          yield { bytes: Buffer.from(files[path]) };
+        },
+      })
+      .service(State, {
+        list: async function* ({ namespace, type }) {
+          for (const [id, spec] of Object.entries(resources[type.split('.')[0] ?? ''] ?? {})) {
+            const metadata = { namespace, type, id, version: '1', phase: 'running' };
+            yield { resource: { metadata, spec: { yamlSpec: stringify(spec) } } };
+          }
+        },
+      }),
   );
 }
 
@@ -95,6 +107,19 @@ test("volumes have a phase, location, size, mount point and trailing free space;
       roomBytes: 9 * GIB - 2 * MIB,
     },
   ]);
+});
+
+test.each([
+  [{ '/sys/class/block/sda1/start': '2048\n' }, 2 * GIB],
+  [{}, undefined],
+])('the offset 0 is corrected from sysfs, if that can be read: %j', async (files, free) => {
+  const resources = {
+    VolumeStatuses: { EPHEMERAL: { phase: 'ready', location: '/dev/sda1', parentLocation: '/dev/sda', size: GIB } },
+    DiscoveredVolumes: { ...PARTITIONS, sda1: { ...PARTITIONS.sda1, offset: 0 } },
+    Disks: { sda: { dev_path: '/dev/sda', size: 10 * GIB } },
+  };
+
+  expect((await readVolumes(session(resources, files), {}))[0]?.freeBehindBytes).toBe(free);
 });
 
 test('trailing free space is omitted if the node reports no partition offsets', async () => {

@@ -6,7 +6,6 @@ import type { CallOptions, TalosNodeSession } from '../../talos-api/port.ts';
 import { diskKind } from '../../talos-api/resources/disks.ts';
 import { readAll } from '../../talos-api/resources/kind.ts';
 import {
-  discoveredVolumeKind,
   mountStatusKind,
   volumeStatusKind,
   type DiscoveredVolume,
@@ -15,12 +14,13 @@ import {
 import { isProvisioned } from '../../talos/volume-ids.ts';
 import { nonEmptyField } from './filled.ts';
 import { freeBytesAfter, largestGapBytes, type PartitionTable } from './free-space.ts';
+import { readPartitions } from './partitions.ts';
 import type { ObservedVolume } from './observation.ts';
 
 export async function readVolumes(session: TalosNodeSession, options: CallOptions): Promise<readonly ObservedVolume[]> {
   const [statuses, partitions, mounts, disks] = await Promise.all([
     readAll(session, volumeStatusKind, options),
-    readAll(session, discoveredVolumeKind, options),
+    readPartitions(session, options),
     readAll(session, mountStatusKind, options),
     readAll(session, diskKind, options),
   ]);
