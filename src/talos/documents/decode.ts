@@ -138,15 +138,18 @@ function noticesIn(
 ): readonly ConfigFinding[] {
   if (!context.keepsUnknown) return [];
   const identity = { kind: document.documentKind, name: document.name };
-  const notice = (path: readonly (string | number)[], what: string, suggestion?: string): ConfigFinding => ({
-    severity: 'notice',
-    document: identity,
-    path,
-    message: `Ichor does not know ${what} ${identity.kind} of Talos ${talos}: it is passed through unchecked`,
-    ...(suggestion !== undefined && suggestion !== identity.kind && { hint: `Did you mean ${suggestion}?` }),
-    ...(isOfKnownMinor(talos) && mistakeIn(context.table, identity.kind, path, suggestion)),
-    position: positionAt(root, path),
-  });
+  const notice = (path: readonly (string | number)[], what: string, suggestion?: string): ConfigFinding => {
+    const mistake = isOfKnownMinor(talos) ? mistakeIn(context.table, identity.kind, path, suggestion) : {};
+    return {
+      severity: 'notice',
+      document: identity,
+      path,
+      message: `Ichor does not know ${what} ${identity.kind} of Talos ${talos}: ${mistake.isMistake ? 'it looks like a mistake' : 'it is passed through unchecked'}`,
+      ...(suggestion !== undefined && suggestion !== identity.kind && { hint: `Did you mean ${suggestion}?` }),
+      ...mistake,
+      position: positionAt(root, path),
+    };
+  };
   if (document.kind === 'unknown') {
     return supportsEtcdDocuments(talos) && isEtcdKind(identity.kind)
       ? documentOnlyKeys(fieldsOf(plainValue(root))).map((key) => notice([key], `${JSON.stringify(key)} in`))
