@@ -2,7 +2,7 @@
 import { decimalAndBinarySize } from '../../base/byte-size.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { defaultEphemeral, hasFixedSize, volumeIdOf } from '../../images/disks/volume-documents.ts';
-import { valueOf } from '../../observe/facts/observation.ts';
+import { valueOf, type NodeObservation, type ObservedVolume } from '../../observe/facts/observation.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { findingAboutNode } from '../core/step/node-finding.ts';
@@ -71,7 +71,7 @@ function cannotGrowFinding(
   { node, observed }: VolumeWork,
   { volume, present, change }: VolumeNeed,
 ): Finding | undefined {
-  const { sizeBytes, freeBehindBytes: free, location } = present ?? {};
+  const { sizeBytes, freeBehindBytes: free } = present ?? {};
   const { id, minSizeBytes: least = 0n } = volume;
   if (change?.kind !== 'destroys' || change.reasons.length > 1 || !change.reasons[0]?.includes('below the minimum'))
     return undefined;
@@ -82,18 +82,9 @@ function cannotGrowFinding(
       message: `${start}: it has neither an exact size nor \`grow\``,
       hint: 'To keep its data, write `size` in place of the limits, or add `grow: true`.',
     });
-  const partitions = valueOf(observed.facts.disks)?.find(({ devPath }) => devPath === present?.disk)?.partitions ?? [];
-  const ordered = partitions.toSorted((left, right) => left.offsetBytes - right.offsetBytes);
-  const [own, next] = ordered.slice(ordered.findIndex(({ devPath }) => devPath === location));
-  const limit =
-    next && (valueOf(observed.facts.volumes)?.find((one) => one.location === next.devPath)?.id ?? next.devPath);
-  const isGapUnusable = free === 0 && own && next && next.offsetBytes - own.offsetBytes - own.sizeBytes > MIB;
-  const room = free > MIB ? `only ${decimalAndBinarySize(BigInt(free))} are` : 'nothing is';
   return findingAboutNode(node, {
     ...byRule('volume-cannot-grow'),
-    message: isGapUnusable
-      ? `${start}: Talos cannot use the space of a deleted partition, since ${limit} follows it`
-      : `${start}: ${room} free between it and ${limit ?? `the end of ${present?.disk}`}, and Talos moves no partition`,
+    message: `${start}: ${obstacleText(observed, present, free)}`,
     hint:
       free > MIB
         ? `To keep its data, write a size of at most ${Math.floor((sizeBytes + free) / MIB)}MiB.`
@@ -101,21 +92,40 @@ function cannotGrowFinding(
   });
 }
 
+/** What ends the space into which a volume can grow. */
+function obstacleText({ facts }: NodeObservation, present: ObservedVolume | undefined, free: number): string {
+  const partitions = valueOf(facts.disks)?.find(({ devPath }) => devPath === present?.disk)?.partitions ?? [];
+  const ordered = partitions.toSorted((left, right) => left.offsetBytes - right.offsetBytes);
+  const [own, next] = ordered.slice(ordered.findIndex(({ devPath }) => devPath === present?.location));
+  const limit = next && (valueOf(facts.volumes)?.find((one) => one.location === next.devPath)?.id ?? next.devPath);
+  if (free === 0 && own && next && next.offsetBytes - own.offsetBytes - own.sizeBytes > 2 * MIB)
+    return `Talos cannot use the space of a deleted partition, since ${limit} follows it`;
+  const room = free > MIB ? `only ${decimalAndBinarySize(BigInt(free))} are` : 'nothing is';
+  return `${room} free between it and ${limit ?? `the end of ${present?.disk}`}, and Talos moves no partition`;
+}
+
 function keepsSizeFinding(
   { node, observed }: VolumeWork,
   { volume, present, change }: VolumeNeed,
 ): Finding | undefined {
-  const { sizeBytes, freeBehindBytes = 0 } = present ?? {};
-  if (change !== undefined || volume.grow || volume.type !== 'partition' || sizeBytes === undefined) return undefined;
+  const { sizeBytes, freeBehindBytes: free } = present ?? {};
+  if (change !== undefined || volume.type !== 'partition' || sizeBytes === undefined) return undefined;
   const isEdited = valueOf(observed.facts.config)?.differences.some(
     ({ document, path }) => document === volume.document && path === 'provisioning.maxSize',
   );
   const isBelow = (volume.maxSizeBytes ?? 0n) > sizeBytes + Math.max(MIB, sizeBytes / 1000);
-  if (!(isBelow && freeBehindBytes > MIB) && !(isEdited === true && (isBelow || volume.hasRelativeMax)))
-    return undefined;
+  const start = `${node.name}: ${volume.id} keeps its ${decimalAndBinarySize(BigInt(sizeBytes))}`;
+  if (isEdited === true && isBelow && free !== undefined && free <= MIB)
+    return findingAboutNode(node, {
+      ...byRule('volume-keeps-size'),
+      message: `${start}: ${obstacleText(observed, present, free)}`,
+      hint: 'The new maximum counts only when the volume is created again, with free space around it.',
+    });
+  const isMissed = (isBelow && (free ?? 0) > MIB) || (isEdited === true && (isBelow || volume.hasRelativeMax === true));
+  if (volume.grow || !isMissed) return undefined;
   return findingAboutNode(node, {
     ...byRule('volume-keeps-size'),
-    message: `${node.name}: ${volume.id} keeps its ${decimalAndBinarySize(BigInt(sizeBytes))}: without \`grow\`, Talos reads \`maxSize\` only when it creates a volume`,
+    message: `${start}: without \`grow\`, Talos reads \`maxSize\` only when it creates a volume`,
     hint: 'Add `grow: true`, or write `size`. It then grows at the next boot, if free space follows it.',
   });
 }

@@ -326,10 +326,19 @@ function phaseText({ phase }: ObservedVolume): string {
 }
 
 function otherDiskFindings(
-  { node }: VolumeWork,
+  { node, observed }: VolumeWork,
   { volume, present, disk, isOnOtherDisk }: VolumeNeed,
 ): readonly Finding[] {
   if (isOnOtherDisk !== true) return [];
+  // Talos locates a volume once per boot, so it keeps reporting a disk that was pulled.
+  if (valueOf(observed.facts.disks)?.every(({ devPath }) => devPath !== present?.disk) === true)
+    return [
+      findingAboutNode(node, {
+        ...byRule('volume-on-other-disk'),
+        message: `${node.name}: the disk of ${volume.id} (${present?.disk}) is gone, but Talos holds on to the volume until its next boot`,
+        hint: `\`ichor reboot ${shellWord(node.name)}\` creates it empty on the selected disk. To keep its data, put the old disk back first.`,
+      }),
+    ];
   return [
     findingAboutNode(node, {
       ...byRule('volume-on-other-disk'),

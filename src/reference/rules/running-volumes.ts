@@ -67,7 +67,7 @@ export const RUNNING_VOLUME_RULES = {
   'volume-keeps-size': [
     'notice',
     'A volume is below its `maxSize`, and does not grow.',
-    'Add `grow: true`, or write `size`.',
+    'Add `grow: true`, or write `size`. Both need free space after the volume.',
   ],
   'volume-waits-for-growth': [
     'error',

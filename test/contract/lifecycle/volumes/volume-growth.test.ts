@@ -105,6 +105,47 @@ test('a volume does not grow into the place of a deleted one, unless that was th
   expect(partition('data')?.size).toBe(15e9);
 });
 
+test('a larger EPHEMERAL in front of a data volume keeps its size, and the plan says why', async () => {
+  const own = await site(machine(51, { disks: [disk('sda', 256)] }));
+  const declare = (maxSize: string): void =>
+    own.edit((file) =>
+      Object.assign(file, {
+        volumes: { EPHEMERAL: { maxSize }, data: { minSize: '1GiB', grow: true, disk: { match: 'system_disk' } } },
+      }),
+    );
+  await own.ichor(`${INIT} 1`);
+  declare('50GiB');
+  await own.ichor('apply --yes');
+
+  declare('60GiB');
+
+  expect(await own.ichor('apply --yes')).toMatch(
+    /EPHEMERAL keeps its 53.7 GB .* nothing is free between it and u-data/s,
+  );
+  expect(await own.ichor('plan')).not.toContain('keeps its');
+});
+
+test('a data disk that is swapped under the running node gets its volume at the advised reboot', async () => {
+  const disks = [
+    disk('sda', 256),
+    ...['OLD', 'NEW'].map((serial, at) => disk(`sd${'bc'[at]}`, 900, { serial, rotational: true })),
+  ];
+  const own = await site(machine(51, { disks }));
+  const declare = (serial: string): void =>
+    own.edit((file) => Object.assign(file, { volumes: { data: { disk: { serial } } } }));
+  await own.ichor(`${INIT} 1`);
+  declare('OLD');
+  await own.ichor('apply --yes');
+  own.simulation.fault('m51', { kind: 'disk-missing', disk: 'sdb' });
+  declare('NEW');
+
+  expect(await own.ichor('apply --yes')).toMatch(/the disk of u-data .* is gone.*`ichor reboot cp-1` creates it/s);
+  await own.ichor(REBOOT);
+
+  expect(findPartition(own.simulation.view('m51').machine, 'u-data')?.disk.serial).toBe('NEW');
+  expect(await own.ichor('plan')).not.toContain('is gone');
+});
+
 test('a larger maxSize without grow gets a notice, and a larger minSize says what keeps the data', async () => {
   const { ichor, declare } = await clusterWith({ data: { size: '20GB' } });
   declare({ data: { minSize: '20GB', maxSize: '40GB' } });
