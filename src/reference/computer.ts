@@ -57,7 +57,7 @@ export const LOCAL_FILES: Readonly<Record<string, readonly [holds: string, ifDel
     '`ichor watch` may send an alert again, or retry a commit that has failed.',
   ],
   'STATE/CLUSTER/pod-probe.json': [
-    'A copy of the baseline of the pod probe, written by Ichor 0.5. It is read only while the cluster does not answer.',
+    'A copy of the baseline of the pod probe, which Ichor no longer writes. It is read only while the cluster does not answer.',
     'Safe. The cluster has the baseline.',
   ],
   'STATE/CLUSTER/sent-settings.json': [

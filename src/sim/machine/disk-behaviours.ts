@@ -59,7 +59,7 @@ export const DISK_BEHAVIOURS: readonly Behaviour[] = [
     what: 'Declared volumes are found by label and grown once per boot, but not into the place of a deleted partition if another follows it. Their order of creation, choice of disk and error messages match Talos. A failed volume blocks the volumes after it. A whole-disk volume fails if its selector uses `system_disk`.',
     mark: 'read in source',
     source:
-      'siderolabs/talos 1.13.9 internal/app/machined/pkg/controllers/block/volume_manager.go, internal/volumes/{locate,grow,disk,partition,format}.go',
+      'siderolabs/talos 1.13.9 internal/app/machined/pkg/controllers/block/volume_manager.go, internal/volumes/{locate,grow,disk,partition,format}.go; siderolabs/go-blockdevice 2.0.32 partitioning/gpt/gpt.go',
   },
   {
     name: 'volume-type',
