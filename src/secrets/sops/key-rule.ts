@@ -1,8 +1,6 @@
 /** Whom a file is encrypted for, in the form of a creation rule: the only form in which sops takes every kind of key, with roles and groups. */
-import { fieldsOf, listField } from '../../base/record.ts';
+import { fieldsOf, listField, type Fields } from '../../base/record.ts';
 import type { EncryptionRule } from './rules.ts';
-
-type Fields = Readonly<Record<string, unknown>>;
 
 export interface SopsEncryption {
   /** The age recipients. */

@@ -3,14 +3,12 @@
  * passes between the two programs encrypted for an age key that is made for one call, and whose private half stays in memory.
  */
 import { IchorError } from '../../base/errors.ts';
-import { fieldsOf, listField } from '../../base/record.ts';
+import { fieldsOf, listField, type Fields } from '../../base/record.ts';
 import { generateIdentity } from '../age.ts';
 import { keyNames } from './key-names.ts';
 import { alsoFor, asKeyRule, type SopsRecipients } from './key-rule.ts';
 import { readKeys, SOPS_VERSION, type SopsKeys } from './metadata.ts';
 import { openOwnKey } from './own-key.ts';
-
-type Fields = Readonly<Record<string, unknown>>;
 
 export interface SopsCall {
   readonly action: 'updatekeys' | 'encrypt';
