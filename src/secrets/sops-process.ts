@@ -34,7 +34,7 @@ export function installedSops(options: SopsProcessOptions): SopsProgram {
 
 function createSopsRunner(options: SopsProcessOptions): RunSops {
   return async ({ action, rule, content }) => {
-    const folder = await mkdtemp(join(options.env['TMPDIR'] || tmpdir(), 'ichor-sops-'));
+    const folder = await mkdtemp(join(tmpdir(), 'ichor-sops-'));
     try {
       const [config, file] = [join(folder, 'rules.yaml'), join(folder, 'key.json')];
       await writeFile(config, JSON.stringify({ creation_rules: [rule] }));

@@ -170,14 +170,14 @@ test('the confinement rules account for every module that starts a program', () 
   expect(starting.toSorted()).toEqual([
     'addons/git/repository.ts',
     'addons/helm/program.ts',
-    'app/credentials/tracked-files.ts',
     'app/netboot/netboot-evidence.ts',
     'app/project/git-blobs.ts',
-    'app/project/git-history.ts',
     'app/runs/gates.ts',
     'backup/trial-etcd.ts',
+    'base/git.ts',
     'netboot/http/neighbours.ts',
     'providers/power/system-transport.ts',
+    'secrets/sops-process.ts',
     'secrets/system-sources.ts',
   ]);
 });
