@@ -54,9 +54,10 @@ function runSops(args: readonly string[], file: string, { env, signal }: SopsPro
   const child = spawn('sops', args, {
     env: { ...own, GPG_TTY: env['GPG_TTY'] || terminalName() },
     stdio: ['ignore', 'ignore', 'pipe'],
-    timeout: TIMEOUT_MS,
     ...(signal && { signal }),
   });
+  // The option `timeout` would keep this process alive for that long if sops does not start.
+  const timer = setTimeout(() => child.kill(), TIMEOUT_MS);
   let report = '';
   child.stderr.setEncoding('utf8').on('data', (text: string) => void (report += text));
   return new Promise((resolve, reject) => {
@@ -69,6 +70,7 @@ function runSops(args: readonly string[], file: string, { env, signal }: SopsPro
       else fail(`sops does not start: ${messageOf(error)}`);
     });
     child.on('close', (code) => {
+      clearTimeout(timer);
       if (code === 0) resolve();
       else if (child.killed) fail(`sops has not answered within ${TIMEOUT_MS / 60_000} minutes`);
       else fail(`sops says: ${reasonOf(report, file)}`);

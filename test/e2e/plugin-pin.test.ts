@@ -1,5 +1,5 @@
-/** The built program on a terminal, with the real sops and an age plugin that asks for a PIN. */
-import { spawn } from 'node:child_process';
+/** The built program with a file for an age plugin that asks for a PIN. */
+import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { expect, test } from 'vitest';
 import { keyring, PLUGIN } from '../support/keyring.ts';
@@ -7,6 +7,23 @@ import { canMakeTerminal, hasPrograms } from '../support/needs.ts';
 import { real } from '../support/real.ts';
 
 const sops = real('sops') ?? '';
+
+test.skipIf(sops === '' || !hasPrograms('gpg'))('without sops, the program names it and exits', () => {
+  const { shell, env } = keyring(sops);
+  shell(`echo 'a: canary' >a.yaml && sops encrypt --in-place --age ${PLUGIN.recipient} a.yaml`);
+  const words = [process.env['ICHOR_E2E_CLI'] ?? '', 'secrets', 'decrypt', 'a.yaml'];
+  const options = {
+    cwd: env.GNUPGHOME,
+    env: { ...env, PATH: '/nonexistent' },
+    timeout: 60_000,
+    killSignal: 'SIGKILL',
+  } as const;
+
+  const { status, stderr } = spawnSync(process.execPath, words, options);
+
+  expect(stderr.toString().replaceAll(/\s+/g, ' ')).toContain('sops is not installed');
+  expect(status).toBe(1);
+});
 
 test.skipIf(sops === '' || !canMakeTerminal() || !hasPrograms('gpg')).each([
   ['123456', 0, 'a: canary'],
