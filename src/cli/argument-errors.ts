@@ -31,6 +31,7 @@ export function renderArgumentError(
       `--${externalFlagName}: expected ${values.join(' or ')}, got ${JSON.stringify(input)}`,
     FlagNotFoundError: ({ input, corrections }) => {
       if (corrections.length > 0) hint = `Did you mean ${corrections.map((name) => `--${name}`).join(' or ')}?`;
+      if (input === 'json' && hasFlag('output')) hint = 'Write `-o json`.';
       hint = equivalentFlagHint(command, input) ?? hint;
       return `there is no flag --${input} here`;
     },

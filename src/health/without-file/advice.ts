@@ -76,6 +76,7 @@ function asEditOfNode(remedy: Parts, edit: RemedyCommand): Parts {
 
 function inWordsOfConfig(text: string): string {
   return text
+    .replace('After an edit (', 'Edit the machine config (')
     .replace(
       'It needs your consent to reboot each control plane.',
       'Each control plane must then reboot, one at a time.',

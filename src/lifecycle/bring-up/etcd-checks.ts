@@ -86,9 +86,10 @@ export function etcdVolumes({ facts }: NodeObservation): readonly string[] {
 }
 
 /** `ichor talosctl` refuses a reset. `ichor talosconfig` gives the context the cluster's name. */
-function resetCommand({ name }: Cluster, seen: NodeObservation): string {
+function resetCommand({ name, running }: Cluster, seen: NodeObservation): string {
   const address = 'address' in seen.reached ? seen.reached.address : seen.node;
-  return `talosctl -n ${shellWord(address)} reset --system-labels-to-wipe ${etcdVolumes(seen).join(',')} --graceful=false --reboot --context ${shellWord(name)}`;
+  const access = (running?.flags ?? ['--context', name]).map(shellWord).join(' ');
+  return `talosctl -n ${shellWord(address)} reset --system-labels-to-wipe ${etcdVolumes(seen).join(',')} --graceful=false --reboot ${access}`;
 }
 
 const RECOVERY_HINT = '`ichor backup` saves what is left, and `ichor restore FILE` starts etcd from it.';
