@@ -17,6 +17,8 @@ export interface SnapshotContents {
   /** The CAs that extension API servers trust, as PEM. */
   readonly extensionCas?: readonly string[];
   readonly nodes: readonly string[];
+  /** The Nodes that have a pod of the API server. */
+  readonly controlPlanes?: readonly string[];
   /** The keys that current Secrets are encrypted with. */
   readonly secretKeys: readonly UsedKey[];
   /** Ids of the bootstrap tokens that have a Secret. */
@@ -116,6 +118,7 @@ export class ContentsReader {
       kubernetesCa: under(ROOT_CA)[0]?.detail,
       extensionCas: under(EXTENSION_CAS).flatMap(({ detail }) => detail?.match(CERTIFICATES) ?? []),
       nodes: namesUnder(NODES).toSorted(),
+      controlPlanes: namesUnder(API_SERVERS).filter((name) => latest.get(NODES + name)?.isDeletion === false),
       secretKeys: [...tally(under(SECRETS).flatMap(({ detail }) => detail ?? []))].flatMap(([id, count]) => {
         const [provider = '', ...name] = id.split(':');
         const sample = this.#samples.get(id);

@@ -61,7 +61,7 @@ export const CONSENTS: Readonly<Record<string, readonly [allows: string, shortFo
     'NODE',
   ],
   'forget:member/NAME': [
-    'Removing a dead etcd member if a worker now has its name or, during a restore, if it is not in the cluster file.',
+    'Removing a dead etcd member if a worker now has its name or, during a restore, if it is not in the cluster file. It must never boot from its old disk again.',
     'member/NAME',
   ],
   'downgrade:NODE': ['A downgrade to an earlier patch release of Talos or Kubernetes.'],

@@ -38,11 +38,13 @@ const PARALLEL = 16;
 export async function readCluster(access: ClusterAccess): Promise<Omit<ConfigsInput, 'paths'>> {
   const { nodes, silent, unread } = await surveyCluster(access);
   const missing = silent.filter(({ role, name }) => role !== undefined || access.nodes.includes(name));
+  const others = silent.filter((one) => !missing.includes(one)).map(({ name }) => name);
+  const likely = others.length === 0 ? '' : `, and no node answers at ${others.join(', ')}`;
   const notes = unread.map(({ place, why }): ImportNote => ({
     kind: 'check',
     place,
     what: 'its list of nodes',
-    reason: `it could not be read (${why}). If a node is missing from the cluster file, add it with --nodes`,
+    reason: `it could not be read (${why})${likely}. If a node is missing from the cluster file, add it with --nodes`,
   }));
   return {
     ...toConfigsInput(nodes, [...notes, ...missingNotes(missing, access)]),

@@ -6,6 +6,7 @@ import { IchorError } from '../../base/errors.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { etcdAlarms, hasEtcd, hiddenEtcdText, isVoter, mayHideEtcd } from '../../observe/facts/node-state.ts';
 import { unread, valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
+import { hostnameOf } from '../../observe/inventory/binding.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { wantedIp, type NodeSpec } from '../../spec/model.ts';
@@ -34,6 +35,8 @@ export interface RestoreSource {
   readonly revision: number | undefined;
   /** Describes the data's origin in messages, such as `from 2026-03-04 05:06 UTC` */
   readonly from: string;
+  /** The names of the control planes in the backup. */
+  readonly controlPlanes: readonly string[];
   readonly hasAlarm: boolean;
   /** The ids of bootstrap tokens in the backup that have since been rotated out. */
   readonly oldTokens: readonly string[];
@@ -201,14 +204,27 @@ function refuseHiddenEtcd({ inventory: { etcd }, input }: Draft): void {
     );
 }
 
-function askForConsents(draft: Draft, { from }: RestoreSource, gone: readonly string[]): void {
+function askForConsents(draft: Draft, { from, controlPlanes }: RestoreSource, gone: readonly string[]): void {
   const { etcd, unlisted } = draft.inventory;
   if (etcd.liveEvidence !== undefined) {
     const loss = `The running cluster is rolled back to the data ${from}: everything that Kubernetes has stored since is lost`;
     requestConsent(draft, { action: 'overwrite', subject: 'etcd', loss, need: 'required' });
   }
   for (const node of gone) askToForget(draft, node);
-  for (const { name, member } of unlisted) if (member !== undefined) askToForget(draft, name, `member/${name}`);
+  const members = unlisted.flatMap(({ name, member }) => (member === undefined ? [] : name));
+  for (const name of new Set([...members, ...membersOnlyIn(controlPlanes, draft)]))
+    askToForget(draft, name, `member/${name}`);
+}
+
+/**
+ * An etcd without a quorum lists no members, and a file that was imported meanwhile lacks the silent ones. Then only the backup shows that
+ * the cluster has more control planes than the file.
+ */
+function membersOnlyIn(ofBackup: readonly string[], draft: Draft): readonly string[] {
+  const planes = controlPlanesOf(draft);
+  const isListUnread = draft.inventory.etcd.liveEvidence === undefined && planes.some(({ seen }) => hasEtcd(seen));
+  const known = new Set(planes.flatMap(({ node, seen }) => [node.name, hostnameOf(seen)?.split('.')[0]]));
+  return isListUnread && ofBackup.length > planes.length ? ofBackup.filter((name) => !known.has(name)) : [];
 }
 
 /** In a healthy etcd, all members but the last leave gracefully. The last member, or every member of an unhealthy etcd, must be wiped. */

@@ -105,6 +105,7 @@ function planWith(
     choice,
     revision: isUnsaved ? undefined : look.revision,
     from: isUnsaved ? 'of the surviving control planes' : sourceText(look),
+    controlPlanes: contents.controlPlanes ?? [],
     hasAlarm: contents.alarms.includes('NOSPACE'),
     oldTokens: contents.bootstrapTokens.some(isCurrent) ? [] : contents.bootstrapTokens,
     hasOldRootCa: kubernetesCa !== undefined && configs.every((config) => isOtherKubernetesCa(kubernetesCa, config)),

@@ -170,6 +170,23 @@ test.each([
     expect(text.match(/ichor import cluster .*--skip-unreachable/g)).toHaveLength(1);
 });
 
+test.each([PLAIN, NO_DISCOVERY])(
+  'after an import without a quorum, a restore asks to give up the control planes that the file lacks %#',
+  async (setup) => {
+    const { ask, run, simulation, wait } = await open(setup);
+    for (const name of ['m1', 'm3']) simulation.power(name, 'off');
+    await wait(120_000);
+    expect((await ask('import cluster --own-key --skip-unreachable')).text).toMatch(/10\.0\.7\.11[^]*10\.0\.7\.13/);
+    const [backup] = /\S+\.tar\S*\.age/.exec((await run('backup')).text) ?? [];
+
+    const restored = await run(`restore ${backup} --yes`);
+
+    expect(restored.text).toMatch(/forget:member\/talos-\S+,forget:member\/talos-/);
+    expect(restored.code).toBe(4);
+    expect([...simulation.faults.calls.keys()].filter((call) => call.endsWith(' Reset'))).toEqual([]);
+  },
+);
+
 test('a silent address that only the talosconfig has is no fault, and is named', async () => {
   const { ask, write, contextOf } = await open(PLAIN);
   write({ own: await contextOf({ endpoints: ['10.0.7.99', ...PLANES], nodes: [WORKER] }) });

@@ -37,6 +37,7 @@ export const talosconfigOnly: Scenario = {
     // Discovery is off here, and etcd lists no names without a quorum.
     await expectFirst(lab, /^node-down (cp-2|10\.5\.0\.12) (cp-3|10\.5\.0\.13):/);
     expect((await lab.ichor(STATUS, 3)).text).toContain('etcd has no quorum: 1 more control plane must return');
+    await expectGuardedRestore(lab);
 
     await Promise.all(['cp-2', 'cp-3'].map((node) => lab.machines.start(node)));
     await lab.eventually(() => expectHealthy(lab), 300_000);
@@ -57,6 +58,15 @@ function expectFirst(lab: Lab, first: RegExp): Promise<void> {
     },
     lab.isReal ? 20_000 : 120_000,
   );
+}
+
+/** The way that the doctor names for a lost quorum. The imported file has only the survivor. */
+async function expectGuardedRestore(lab: Lab): Promise<void> {
+  const places = '--to survivor.yaml --secrets-to survivor.sops.yaml';
+  await lab.ichor(`import cluster --talosconfig ${TALOSCONFIG} ${places} --own-key --skip-unreachable`);
+  const [backup] = /\S+\.tar\S*\.age/.exec((await lab.ichor('backup -f survivor.yaml')).text) ?? [];
+  const { text } = await lab.ichor(`restore ${backup} -f survivor.yaml --yes --confirm erase:cp-1`, 4);
+  expect(text).toContain('forget:member/cp-2,forget:member/cp-3');
 }
 
 async function bringUpWithTalosctl(lab: Lab): Promise<void> {
