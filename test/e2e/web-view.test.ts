@@ -147,6 +147,9 @@ describe.skipIf(isSkipped)('the web view in Chromium', () => {
     await page.locator('.headline .state:not(.busy)').waitFor();
     expect(await card('Events').innerText()).toContain('bootstrap');
     await inspect('run-done');
+    await go('clusters/home/runs');
+    await card('Runs').waitFor();
+    await inspect('runs');
   });
 
   test('a node that is not installed yet is a pending change, and no longer down', async () => {
