@@ -1,52 +1,59 @@
 /** `status` and `doctor` for somebody who has brought a cluster up with talosctl, and has only its talosconfig. */
 import { expect } from 'vitest';
-import type { Cause } from '../../../src/health/diagnose.ts';
 import { addressOf, SITE, type ClusterFile } from '../cluster/site.ts';
 import { expectHealthy } from '../lab/facts.ts';
 import type { Lab } from '../lab/lab.ts';
 import type { Scenario } from '../lab/scenario.ts';
+import { runStages } from '../lab/stages.ts';
 import { askWithoutFile, TALOSCONFIG, writeTalosconfig } from '../lab/without-file.ts';
-import { patchArguments, talosctl } from './doctor.ts';
+import { talosctl } from './doctor.ts';
+import { expectNoError, faultStages } from './talosconfig-faults.ts';
 
 const STATUS = `status --talosconfig ${TALOSCONFIG}`;
 
 export const talosconfigOnly: Scenario = {
   name: 'talosconfig-only',
   title:
-    'with a talosconfig alone, a healthy cluster has no problem, and a dead API, a dead node and a lost quorum are named',
+    'with a talosconfig alone, a healthy cluster has no problem, and twelve faults get the first cause that a file gives',
   on: { isBlank: true, controlPlanes: 3, workers: 0, talos: '1.14.1' },
   makesFaults: true,
+  minutes: 45,
   async run(lab) {
-    // The simulator has no sockets for talosctl.
-    await (lab.isReal ? bringUpWithTalosctl(lab) : lab.bringUp().then(() => writeTalosconfig(lab)));
-    await lab.eventually(async () => expect(errorsIn(await askWithoutFile(lab))).toEqual([]), 60_000);
-    expect((await lab.ichor(STATUS)).text).toMatch(/^lab: healthy, 3 of 3 nodes ready/m);
-    await compareWithImport(lab);
-
-    if (lab.isReal) {
-      for (const node of lab.nodes) await patchArguments(lab, node, 'apiServer', { 'no-such-flag': 'true' });
-      await expectFirst(lab, /^control-plane-bad-argument cp-1 cp-2 cp-3: .*extraArgs\.no-such-flag/);
-      for (const node of lab.nodes)
-        await talosctl(lab, node, 'apply-config', '--mode=no-reboot', `--file=${node}.yaml`);
-    }
-
-    await lab.machines.erase('cp-3', []);
-    await expectFirst(lab, /^node-down cp-3:/);
-
-    await lab.machines.erase('cp-2', []);
-    // Discovery is off here, and etcd lists no names without a quorum.
-    await expectFirst(lab, /^node-down (cp-2|10\.5\.0\.12) (cp-3|10\.5\.0\.13):/);
-    expect((await lab.ichor(STATUS, 3)).text).toContain('etcd has no quorum: 1 more control plane must return');
-    await expectGuardedRestore(lab);
-
-    await Promise.all(['cp-2', 'cp-3'].map((node) => lab.machines.start(node)));
-    await lab.eventually(() => expectHealthy(lab), 300_000);
-    await lab.ichor('apply --yes');
+    // The simulator has no sockets for talosctl. `test/contract/health/talosconfig-faults.test.ts` has its faults.
+    const stages = lab.isReal
+      ? { bringUpWithTalosctl, healthy, expired, ...faultStages, lostQuorum }
+      : { bringUp: () => lab.bringUp().then(() => writeTalosconfig(lab)), healthy, lostQuorum };
+    await runStages(lab, stages, undefined, async () => {});
   },
 };
 
-function errorsIn(causes: readonly Cause[]): readonly string[] {
-  return causes.flatMap(({ severity, summary }) => (severity === 'error' ? summary : []));
+async function healthy(lab: Lab): Promise<void> {
+  await expectNoError(lab);
+  expect((await lab.ichor(STATUS)).text).toMatch(/^lab: healthy, 3 of 3 nodes ready/m);
+  await compareWithImport(lab);
+}
+
+async function expired(lab: Lab): Promise<void> {
+  await talosctl(lab, 'cp-1', 'config', 'new', 'expired', '--roles=os:admin', '--crt-ttl=1s');
+  await lab.wait(3_000);
+  const { code, text } = await lab.start(`doctor --talosconfig expired --endpoints ${addressOf('cp-1')}`).ended;
+  expect.soft(text).toContain('the certificate of this talosconfig expired');
+  expect.soft(code).not.toBe(0);
+}
+
+async function lostQuorum(lab: Lab): Promise<void> {
+  await lab.machines.erase('cp-3', []);
+  await expectFirst(lab, /^node-down cp-3:/);
+
+  await lab.machines.erase('cp-2', []);
+  // Discovery is off here, and etcd lists no names without a quorum.
+  await expectFirst(lab, /^node-down (cp-2|10\.5\.0\.12) (cp-3|10\.5\.0\.13):/);
+  expect((await lab.ichor(STATUS, 3)).text).toContain('etcd has no quorum: 1 more control plane must return');
+  await expectGuardedRestore(lab);
+
+  await Promise.all(['cp-2', 'cp-3'].map((node) => lab.machines.start(node)));
+  await lab.eventually(() => expectHealthy(lab), 300_000);
+  await lab.ichor('apply --yes');
 }
 
 /** `first` has the rule, the nodes and the remedy. Only the pauses between the doctor's runs count as patience. */
