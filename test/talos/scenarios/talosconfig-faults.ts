@@ -48,7 +48,7 @@ const FAULTS: Readonly<Record<string, Fault>> = {
     },
   },
   podSecurity: {
-    first: /^control-plane-\S+ cp-1 cp-2 cp-3$/,
+    first: /^api-server-crashes cp-1 cp-2 cp-3$/,
     async make(lab) {
       const configuration = { exemptions: { namespaces: ['kube-system'] } };
       for (const node of lab.nodes)
