@@ -118,7 +118,9 @@ export class ContentsReader {
       kubernetesCa: under(ROOT_CA)[0]?.detail,
       extensionCas: under(EXTENSION_CAS).flatMap(({ detail }) => detail?.match(CERTIFICATES) ?? []),
       nodes: namesUnder(NODES).toSorted(),
-      controlPlanes: namesUnder(API_SERVERS).filter((name) => latest.get(NODES + name)?.isDeletion === false),
+      controlPlanes: namesUnder(API_SERVERS)
+        .filter((name) => latest.get(NODES + name)?.isDeletion === false)
+        .toSorted(),
       secretKeys: [...tally(under(SECRETS).flatMap(({ detail }) => detail ?? []))].flatMap(([id, count]) => {
         const [provider = '', ...name] = id.split(':');
         const sample = this.#samples.get(id);

@@ -72,7 +72,16 @@ const FAULTS: Readonly<Record<string, Fault>> = {
       lab.writeFile('moved.yaml', lab.readFile('cp-3.yaml').replace(`${addressOf('cp-3')}/24`, `${NEW_ADDRESS}/24`));
       await talosctl(lab, 'cp-3', 'apply-config', '--mode=no-reboot', '--file=moved.yaml');
       const moved = ['talosctl', '-e', NEW_ADDRESS, '-n', NEW_ADDRESS];
-      return () => lab.real.output(...moved, 'apply-config', '--mode=no-reboot', '--file=cp-3.yaml');
+      return async () => {
+        await lab.real.output(...moved, 'apply-config', '--mode=no-reboot', '--file=cp-3.yaml');
+        // The kernel has dropped flannel's routes with the address.
+        const flannel = [
+          '--namespace=kube-system',
+          '--selector=k8s-app=flannel',
+          '--field-selector=spec.nodeName=cp-3',
+        ];
+        await lab.eventually(() => kubectl(lab, 'delete', 'pod', ...flannel));
+      };
     },
   },
   hostname: {

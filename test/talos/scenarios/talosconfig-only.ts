@@ -116,7 +116,8 @@ function patchesOf(node: string, file: ClusterFile): readonly object[] {
   return [...file.patches, ...documents.map((document) => ({ apiVersion: 'v1alpha1', ...document }))];
 }
 
-const ROUNDS = 3;
+/** Either doctor takes six seconds more when busy cores make the nodes resend packets, so three rounds are too few. */
+const ROUNDS = 9;
 
 /** The two doctors take turns, so that both meet the same load. */
 async function compareWithImport(lab: Lab): Promise<void> {
@@ -131,7 +132,8 @@ async function compareWithImport(lab: Lab): Promise<void> {
     withFile.push(await time('doctor -f imported.yaml'));
     without.push(await time(`doctor --talosconfig ${TALOSCONFIG}`));
   }
-  const median = (all: readonly number[]): number => all.toSorted((left, right) => left - right)[1] ?? NaN;
+  const median = (all: readonly number[]): number =>
+    all.toSorted((left, right) => left - right)[(ROUNDS - 1) / 2] ?? NaN;
   const ratio = median(without) / median(withFile);
   const line = `the doctor takes ${ratio.toFixed(2)} times as long with a talosconfig alone (${median(without).toFixed(0)} ms) as with an imported file (${median(withFile).toFixed(0)} ms)`;
   lab.log(line);
