@@ -29,7 +29,9 @@ export const talosconfigOnly: Scenario = {
 
 async function healthy(lab: Lab): Promise<void> {
   await expectNoError(lab);
-  expect((await lab.ichor(STATUS)).text).toMatch(/^lab: healthy, 3 of 3 nodes ready/m);
+  await lab.eventually(async () =>
+    expect((await lab.ichor(STATUS)).text).toMatch(/^lab: healthy, 3 of 3 nodes ready/m),
+  );
   await compareWithImport(lab);
 }
 
