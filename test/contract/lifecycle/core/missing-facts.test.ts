@@ -111,6 +111,7 @@ test('no unread fact of a healthy cluster gives a cause, an error in the plan, o
     path: 'a',
     revision: 1,
     from: '',
+    controlPlanes: [],
     hasAlarm: false,
     oldTokens: [],
     hasOldRootCa: false,
