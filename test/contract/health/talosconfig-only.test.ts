@@ -187,6 +187,25 @@ test.each([PLAIN, NO_DISCOVERY])(
   },
 );
 
+test('a recovery asks the same, and if those control planes return, their reset names the talosconfig', async () => {
+  const { ask, run, simulation, wait } = await open(PLAIN);
+  for (const name of ['m1', 'm3']) simulation.power(name, 'off');
+  await wait(120_000);
+  await ask('import cluster --own-key --skip-unreachable');
+
+  const refused = await run('recover --snapshot saved.db --yes');
+  const [, consents] = /hint: .*`--confirm (\S+)`/.exec(refused.text) ?? [];
+  expect([refused.code, consents?.match(/forget:member/g)?.length], refused.text).toEqual([4, 2]);
+  const recovered = await run(`recover --snapshot saved.db --yes --confirm ${consents}`);
+  expect(recovered.code, recovered.text).toBe(0);
+
+  for (const name of ['m1', 'm3']) simulation.power(name, 'on');
+  await wait(300_000);
+  const resets = (await ask('doctor')).text.match(/`talosctl [^`]* reset [^`]*`/g) ?? [];
+  expect(resets).not.toEqual([]);
+  for (const command of resets) expect(command).toMatch(/--reboot --talosconfig talosconfig`$/);
+});
+
 test('a silent address that only the talosconfig has is no fault, and is named', async () => {
   const { ask, write, contextOf } = await open(PLAIN);
   write({ own: await contextOf({ endpoints: ['10.0.7.99', ...PLANES], nodes: [WORKER] }) });
