@@ -44,14 +44,19 @@ export async function controllerImages(talos: TalosVersion, wanted: Controllers)
   return images;
 }
 
-/** Traefik and local-path-provisioner. Only the scenario that needs them builds and publishes them. */
+/** Traefik and local-path-provisioner. Only the scenarios that need them build and publish them. */
 export async function gatewayAndStorageImages(): Promise<readonly Image[]> {
-  const programs = {
-    // The tag is that of examples/https. The program is an earlier patch release.
-    'library/traefik:v3.7.12': join(installCondaPackage('traefik=3.7.1', cacheDirectory()), 'traefik'),
-    'rancher/local-path-provisioner:v0.0.37': await buildReal('local-path-provisioner-0.0.37'),
-  };
-  return Object.entries(programs).map(([name, copy]) => image(name, '/main', baseLayer(), layerOf({ main: { copy } })));
+  const traefik = join(installCondaPackage('traefik=3.7.1', cacheDirectory()), 'traefik');
+  // The tag is that of examples/https. The program is an earlier patch release.
+  return [programImage('library/traefik:v3.7.12', traefik), await localPathImage()];
+}
+
+export async function localPathImage(): Promise<Image> {
+  return programImage('rancher/local-path-provisioner:v0.0.37', await buildReal('local-path-provisioner-0.0.37'));
+}
+
+function programImage(name: string, copy: string): Image {
+  return image(name, '/main', baseLayer(), layerOf({ main: { copy } }));
 }
 
 /** Flux' own manifest for these controllers, with the tags of the versions that are built. */

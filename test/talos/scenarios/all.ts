@@ -5,6 +5,7 @@ import { bootstrapChain } from './bootstrap-chain.ts';
 import { bringUp, grow } from './bring-up.ts';
 import { cniMigration } from './cni-migration.ts';
 import { deadNode } from './dead-node.ts';
+import { defaultClass } from './default-class.ts';
 import { deployment } from './deployment.ts';
 import { doctorFirstDay, doctorNetwork, doctorSettings } from './doctor.ts';
 import { doctorLayer } from './doctor-layer.ts';
@@ -141,6 +142,7 @@ export const SCENARIOS: readonly Scenario[] = [
   refusedApiServerArgument,
   rewrite,
   kubernetesArguments,
+  defaultClass,
 
   fluxBringUp,
   flannel,
