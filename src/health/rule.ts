@@ -171,6 +171,7 @@ export interface Detection {
   readonly produces?: readonly string[];
   readonly settings?: readonly SettingPattern[];
   readonly objects?: ObjectPattern;
+  readonly withoutSetting?: Remedy;
   readonly renews?: string | undefined;
   /** The user's objects that are at fault, such as `ResourceQuota kube-system/small`. An inline manifest of the file may define them. */
   readonly culprits?: readonly string[];

@@ -125,6 +125,18 @@ const kubeletImage = (from: string, to: string): Change =>
   );
 const CILIUM = { addon: { name: 'cni', product: 'cilium' } };
 const ciliumCrashes = pod('kube-system/cilium-x7k2p', 'CrashLoopBackOff', 'fatal');
+const advertised = kube({
+  services: [
+    {
+      name: 'default/kubernetes',
+      clusterIps: ['10.96.0.1'],
+      ready: ['10.0.4.11', '10.0.4.12', '10.0.4.99'],
+      podNodes: [],
+      ports: [],
+    },
+  ],
+});
+
 const quota = kube({
   refusals: [{ object: 'Deployment a/b', by: 'controller', message: 'exceeded quota: small, used' }],
 });
@@ -199,6 +211,18 @@ test.each<[string, string, Change, RegExp]>([
   ["a control plane's closed API", 'talos-api-closed', port('refused', 'cp-3'), /^(?!.*worker).*console/],
   ["a worker's closed API", 'talos-api-closed', port('refused'), /port 50001/],
   ['in no config', 'forwarding-off', off, /^No config sets it/],
+  [
+    'an earlier address of the node',
+    'api-advertised-wrongly',
+    advertised,
+    /^No config sets that address\..* `ichor talosctl cp-3 -- restart -k kube-system\/kube-apiserver-cp-3`\.$/,
+  ],
+  [
+    'an earlier address of the node, without a cluster file',
+    'api-advertised-wrongly',
+    all(advertised, cluster({ accessFlags: ['--talosconfig', 'tc'] })),
+    /^No config sets that address\..* `talosctl --talosconfig tc -n 10.0.4.13 restart -k kube-system\/kube-apiserver-cp-3`\.$/,
+  ],
   [
     'in the file, beside an innocent hand edit',
     'kubelet-bad-setting',

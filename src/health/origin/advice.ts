@@ -134,7 +134,7 @@ function forFile(remedy: Parts, traced: Traced): Parts {
 }
 
 function forNoSetting(remedy: Parts, traced: Traced): Parts {
-  const { withoutSetting } = traced.problem[0].rule;
+  const [{ rule, withoutSetting = rule.withoutSetting }] = traced.problem;
   return withoutSetting !== undefined && traced.isComplete ? [withoutSetting].flat() : withFlags(remedy, traced);
 }
 

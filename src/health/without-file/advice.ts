@@ -45,8 +45,8 @@ const THEN_RUN = /(?:,? and run|\. Then run|\. Run|, run) $/;
 
 export function forNodeConfig(own: Parts, traced: Traced): Parts {
   const { problem, evidence, written, isQuoted, isComplete } = traced;
-  const [{ rule, node }] = problem;
-  if (written.length === 0 && isComplete && rule.withoutSetting !== undefined) return [rule.withoutSetting].flat();
+  const [{ rule, node, withoutSetting = rule.withoutSetting }] = problem;
+  if (written.length === 0 && isComplete && withoutSetting !== undefined) return [withoutSetting].flat();
   const { nodes, patterns } = questionOf(problem, evidence);
   if (patterns.length === 0 && !ALSO_EDITS.has(rule.id)) return own;
   const holders = written.map((one) => one.node);

@@ -1,8 +1,9 @@
 import ipaddr from 'ipaddr.js';
+import type { NodeEvidence } from '../../evidence.ts';
 import { serviceNamed } from '../../object-facts.ts';
 import { ipsOf, namesOf, nodeAt, onCluster, controlPlaneEvidence } from '../../search.ts';
 import { POD_COMPONENTS, type Rule } from '../../rule.ts';
-import { conditional } from '../../remedy.ts';
+import { conditional, type Remedy } from '../../remedy.ts';
 import { apiServerArgs } from '../settings.ts';
 
 export const apiAdvertisedWrongly: Rule = {
@@ -28,6 +29,7 @@ export const apiAdvertisedWrongly: Rule = {
       unlisted.length > 0 &&
       unlisted.every(({ addresses }) => addresses !== undefined) && {
         involves: namesOf(unlisted),
+        withoutSetting: restartOf(unlisted),
         evidence: foreign.map(
           (ip) => `the Service default/kubernetes lists ${ip}, and no address of ${namesOf(unlisted).join(', ')}`,
         ),
@@ -35,3 +37,26 @@ export const apiAdvertisedWrongly: Rule = {
     );
   }),
 };
+
+/**
+ * Talos passes `--advertise-address=$(POD_IP)` (k8s/control_plane.go), which the kubelet fills in when the container starts. A node that returns to
+ * an earlier address gets no new certificate, so nothing restarts its API server. A pod's name selects its running sandbox (containers/cri/cri.go).
+ * talosctl 1.14 prefers `--namespace cri`, and still accepts `-k`.
+ */
+function restartOf(nodes: readonly NodeEvidence[]): Remedy {
+  return [
+    'No config sets that address. An API server keeps the address that its node had when it started, so restart it: run ',
+    ...nodes.flatMap(({ name, facts }, index) => [
+      ...(index === 0 ? [] : [', and once it is back, ']),
+      conditional(
+        'ichor talosctl',
+        name,
+        '--',
+        'restart',
+        '-k',
+        `kube-system/kube-apiserver-${facts.kubernetesNode?.name ?? name}`,
+      ),
+    ]),
+    '.',
+  ];
+}
