@@ -105,6 +105,8 @@ export interface ContainerInfo {
   /** `kube-system/kube-apiserver-cp-1` */
   readonly pod: string;
   readonly isRunning: boolean;
+  /** The image's first tag, or its id if it has none. */
+  readonly image?: string;
 }
 
 export interface ServiceCalls {

@@ -66,3 +66,48 @@ test.each(['rebooting', 'shutting down'])('a pod that ends while its node is %s 
 
   expect(await readPodProblems(sourceWith(container, 'stopped', stage))).toEqual([]);
 });
+
+const backOff = (seconds: number, delay = '40s'): string =>
+  JSON.stringify({
+    ts: seconds * 1000,
+    msg: 'Error syncing pod, skipping',
+    err: `failed to "StartContainer" for "kube-apiserver" with CrashLoopBackOff: "back-off ${delay} restarting failed container=kube-apiserver pod=kube-apiserver-cp-1_kube-system(6e54)"`,
+  });
+const LATEST = JSON.stringify({ ts: 600_000, msg: 'Error updating node status, will retry' });
+const IN_USE = 'failed to listen on 0.0.0.0:6443: bind: address already in use';
+const PENDING = [{ state: { waiting: { reason: 'ContainerCreating' } } }];
+
+test.each<[string, { statuses?: object[]; kubelet?: string[]; isRunning?: boolean; line?: string }, number]>([
+  ['the status froze before the crash', { statuses: PENDING }, 1],
+  ['there is no status after a boot', {}, 1],
+  ['the status has the crash too', { statuses: [{ state: { waiting: { reason: 'CrashLoopBackOff' } } }] }, 1],
+  ['it is ready again', { statuses: [{ ready: true, state: { running: {} } }] }, 0],
+  ['it runs again', { isRunning: true }, 0],
+  ['its back-off was minutes ago', { kubelet: [backOff(300), LATEST] }, 0],
+  ['it had no back-off', { kubelet: [LATEST] }, 0],
+  ['the kubelet has no log', { kubelet: [] }, 0],
+  ['the old server still has the port', { line: IN_USE }, 0],
+  ['the port stays in use', { line: IN_USE, kubelet: [backOff(590, '5m0s'), LATEST] }, 1],
+])("an API server's crash is read from the kubelet's log: %s", async (_, given, problems) => {
+  const {
+    statuses = [],
+    kubelet = [backOff(590), LATEST],
+    isRunning = false,
+    line = 'Error: unknown flag: --x',
+  } = given;
+  const pod = 'kube-system/kube-apiserver-cp-1';
+  const session = {
+    listResources: async () => statuses.map((one) => ({ metadata: { id: pod }, spec: { containerStatuses: [one] } })),
+    containers: async () => [{ id: `${pod}:a`, name: 'kube-apiserver', pod, isRunning, image: 'api:v1.36.1' }],
+    logs: ({ id }: { id: string }) => (id === 'kubelet' ? kubelet : [`2026-01-01T00:00:00Z stderr F ${line}`]),
+  };
+  const source = Object.assign(Object.create(null), { session, options: {}, services: [{ id: 'etcd' }] });
+
+  const found = await readPodProblems(source);
+
+  expect(found.map(({ message }) => message)).toEqual(
+    Array.from({ length: problems }, () => `kube-apiserver keeps crashing: ${line}`),
+  );
+  // The image tells whether the config's version is the one that refused the flag.
+  if (statuses.length === 0 && line !== IN_USE && problems > 0) expect(found[0]?.refused?.image).toBe('api:v1.36.1');
+});

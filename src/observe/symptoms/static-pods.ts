@@ -1,4 +1,4 @@
-/** Static pods that crash or whose image cannot be pulled, as the kubelet reports them to Talos. This works without the Kubernetes API. */
+/** Static pods that crash or whose image cannot be pulled, as the kubelet reports them to Talos or logs them. This works without the Kubernetes API. */
 import * as z from 'zod';
 import { count, defineKind, readAll, text } from '../../talos-api/resources/kind.ts';
 import { condenseFatal, fatalLine } from './fatal-line.ts';
@@ -10,6 +10,7 @@ import { machineStatusKind } from '../../talos-api/resources/machine-status.ts';
 const container = z.object({
   image: text,
   restartCount: count,
+  ready: z.boolean().nullish(),
   state: z
     .object({
       waiting: z.object({ reason: text, message: text }).nullish(),
@@ -31,7 +32,47 @@ export async function readPodProblems(source: ProblemSource): Promise<readonly N
   const { session, options, services } = source;
   if (!services.some(({ id }) => id === 'etcd')) return [];
   const pods = await readAll(session, podKind, options);
-  return (await Promise.all(pods.map((pod) => podProblem(source, pod)))).flatMap((problem) => problem ?? []);
+  const problems = (await Promise.all(pods.map((pod) => podProblem(source, pod)))).flatMap((problem) => problem ?? []);
+  const isKnown =
+    problems.some(({ service }) => service === API_SERVER) ||
+    pods.some(({ id, ready }) => id.includes(API_SERVER) && ready === true);
+  const logged = isKnown ? undefined : await apiServerInBackOff(source);
+  const crash = logged && (await podProblem(source, logged));
+  return crash === undefined ? problems : [crash, ...problems];
+}
+
+const API_SERVER = 'kube-apiserver';
+const BACK_OFF = /back-off (\S+) restarting failed container=kube-apiserver pod=([^\s_]+)_kube-system/;
+/** The kubelet repeats that line every 10 to 15 seconds while the back-off lasts. */
+const BACK_OFF_FRESH_MS = 45_000;
+
+/**
+ * The kubelet has an API server authorize Talos' request for the pods' status, and caches the answer for five minutes. So without any API
+ * server, Talos' status freezes, or is missing after a boot. The kubelet's log and the container runtime still show the crash.
+ */
+async function apiServerInBackOff(source: ProblemSource): Promise<Pod | undefined> {
+  const log = await readLog(source, { id: 'kubelet', tailLines: 300 });
+  const line = log.findLast((text) => BACK_OFF.test(text)) ?? '';
+  const [, delay, name] = BACK_OFF.exec(line) ?? [];
+  const latest = Math.max(...log.map((text) => timeOf(text) ?? 0));
+  if (name === undefined || latest - (timeOf(line) ?? -Infinity) > BACK_OFF_FRESH_MS) return undefined;
+  const id = `kube-system/${name}`;
+  const containers = await source.session.containers(source.options).catch(() => []);
+  const own = containers.filter((one) => one.pod === id && one.name === API_SERVER);
+  if (own.length === 0 || own.some(({ isRunning }) => isRunning)) return undefined;
+  const restartCount = delay === '5m0s' ? HANDOVER_RESTARTS : 1;
+  return {
+    id,
+    image: own[0]?.image ?? '',
+    restartCount,
+    state: { waiting: { reason: 'CrashLoopBackOff', message: '' } },
+  };
+}
+
+/** Talos makes the kubelet log JSON, with the time in milliseconds. */
+function timeOf(line: string): number | undefined {
+  const [, ms] = /^\{"ts":(\d+)/.exec(line) ?? [];
+  return ms === undefined ? undefined : Number(ms);
 }
 
 /**

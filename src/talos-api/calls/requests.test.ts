@@ -189,7 +189,7 @@ describe('Containers', () => {
           expect({ namespace, driver }).toEqual({ namespace: 'k8s.io', driver: ContainerDriver.CRI });
           const containers = [
             { ...pod, id: 'web/shop-1', name: 'web/shop-1', status: 'SANDBOX_READY' },
-            { ...pod, id: 'web/shop-1:app:cc', name: 'app', status: 'CONTAINER_EXITED' },
+            { ...pod, id: 'web/shop-1:app:cc', name: 'app', status: 'CONTAINER_EXITED', image: 'shop:2' },
           ];
           return { messages: [{ containers }] };
         },
@@ -197,7 +197,7 @@ describe('Containers', () => {
     });
 
     expect(await session.containers()).toEqual([
-      { id: 'web/shop-1:app:cc', name: 'app', pod: 'web/shop-1', isRunning: false },
+      { id: 'web/shop-1:app:cc', name: 'app', pod: 'web/shop-1', isRunning: false, image: 'shop:2' },
     ]);
   });
 });

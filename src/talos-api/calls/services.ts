@@ -69,7 +69,13 @@ function logCalls(caller: Caller, machine: MachineClient): Pick<ServiceCalls, 'l
       // Skip pod sandboxes, which are listed under the pod's name and have no log.
       return reply.containers
         .filter(({ id, podId }) => id !== podId)
-        .map(({ id, name, podId, status }) => ({ id, name, pod: podId, isRunning: status === 'CONTAINER_RUNNING' }));
+        .map(({ id, name, podId, status, image }) => ({
+          id,
+          name,
+          pod: podId,
+          isRunning: status === 'CONTAINER_RUNNING',
+          image,
+        }));
     },
     logs(request, options) {
       const namespace = request.namespace ?? 'system';
