@@ -84,6 +84,12 @@ export const doctorSettings: Scenario = {
         expectCause(lab, 'serving-certificate-pending w-1', kubelet({ 'rotate-server-certificates': 'true' })),
       apiServerArgument: () =>
         expectCause(lab, 'control-plane-bad-argument cp-1', plane('apiServer', { 'no-such-flag': 'true' })),
+      // No API server has authorized Talos since the boot, so it has no status of the pod.
+      async apiServerArgumentAtBoot() {
+        await plane('apiServer', { 'no-such-flag': 'true' })();
+        await lab.real.reboot('cp-1');
+        await expectCause(lab, 'control-plane-bad-argument cp-1', async () => undefined, 'bad-argument-at-boot');
+      },
       etcdArgument: () => expectCause(lab, 'etcd-bad-argument cp-1', plane('etcd', { 'no-such-flag': 'true' })),
       async etcdQuota() {
         await plane('etcd', { 'quota-backend-bytes': '100000' })();

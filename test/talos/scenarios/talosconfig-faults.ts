@@ -3,7 +3,7 @@ import { expect } from 'vitest';
 import type { Cause } from '../../../src/health/diagnose.ts';
 import { DEAD_API_SERVICE, DEAD_WEBHOOK } from '../../support/broken-objects.ts';
 import { addressOf, SITE } from '../cluster/site.ts';
-import { askDoctor } from '../lab/advice.ts';
+import { advisedCommands, askDoctor } from '../lab/advice.ts';
 import type { Lab } from '../lab/lab.ts';
 import { askWithoutFile } from '../lab/without-file.ts';
 import { filter, kubectl, patch, patchArguments, talosctl, type Undo } from './doctor.ts';
@@ -73,6 +73,7 @@ const FAULTS: Readonly<Record<string, Fault>> = {
       await talosctl(lab, 'cp-3', 'apply-config', '--mode=no-reboot', '--file=moved.yaml');
       const moved = ['talosctl', '-e', NEW_ADDRESS, '-n', NEW_ADDRESS];
       return async () => {
+        await startApiServerAt(lab, moved);
         await lab.real.output(...moved, 'apply-config', '--mode=no-reboot', '--file=cp-3.yaml');
         // The kernel has dropped flannel's routes with the address.
         const flannel = [
@@ -81,6 +82,7 @@ const FAULTS: Readonly<Record<string, Fault>> = {
           '--field-selector=spec.nodeName=cp-3',
         ];
         await lab.eventually(() => kubectl(lab, 'delete', 'pod', ...flannel));
+        await cureAdvertisedAddress(lab);
       };
     },
   },
@@ -127,6 +129,26 @@ async function firstCause(lab: Lab, ask: () => Promise<readonly Cause[]>, wanted
     first = cause === undefined ? 'nothing' : [cause.rule, ...cause.nodes.toSorted()].join(' ');
   }
   return first;
+}
+
+/** Otherwise it is a race whether cp-3's API server starts while the node has the other address. */
+async function startApiServerAt(lab: Lab, moved: readonly string[]): Promise<void> {
+  await lab.eventually(async () => {
+    const processes = await lab.real.output(...moved, 'processes');
+    if (/kube-apiserver .*--advertise-address=10\.5\.0\.13/.test(processes))
+      await lab.real.output(...moved, 'restart', '-k', 'kube-system/kube-apiserver-cp-3');
+    expect(processes).toContain(`--advertise-address=${NEW_ADDRESS}`);
+  }, 240_000);
+}
+
+/** The API server keeps the other address after the node has returned, until the doctor's advice is followed. */
+async function cureAdvertisedAddress(lab: Lab): Promise<void> {
+  let cause: Cause | undefined;
+  await lab.eventually(async () => {
+    cause = (await askWithoutFile(lab)).find(({ rule }) => rule === 'api-advertised-wrongly');
+    expect(cause).toBeDefined();
+  }, 40_000);
+  for (const argv of advisedCommands(cause, { choose: /^talosctl .* restart / })) await lab.real.output(...argv);
 }
 
 function restoreConfig(lab: Lab, node: string): Promise<string> {
