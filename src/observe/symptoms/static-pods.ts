@@ -2,6 +2,7 @@
 import * as z from 'zod';
 import { count, defineKind, readAll, text } from '../../talos-api/resources/kind.ts';
 import { condenseFatal, fatalLine } from './fatal-line.ts';
+import { readKubeletLog } from './kubelet-log.ts';
 import { condenseMessage, readLog, type NodeProblem, type ProblemSource } from './problem.ts';
 import { parseRefusal } from './refused-setting.ts';
 import { PULL_HINT } from './services.ts';
@@ -51,11 +52,11 @@ const BACK_OFF_FRESH_MS = 45_000;
  * server, Talos' status freezes, or is missing after a boot. The kubelet's log and the container runtime still show the crash.
  */
 async function apiServerInBackOff(source: ProblemSource): Promise<Pod | undefined> {
-  const log = await readLog(source, { id: 'kubelet', tailLines: 300 });
-  const line = log.findLast((text) => BACK_OFF.test(text)) ?? '';
-  const [, delay, name] = BACK_OFF.exec(line) ?? [];
-  const latest = Math.max(...log.map((text) => timeOf(text) ?? 0));
-  if (name === undefined || latest - (timeOf(line) ?? -Infinity) > BACK_OFF_FRESH_MS) return undefined;
+  const log = await readKubeletLog(source);
+  const line = log.findLast(({ text }) => BACK_OFF.test(text));
+  const [, delay, name] = BACK_OFF.exec(line?.text ?? '') ?? [];
+  const latest = Math.max(...log.map(({ atMs = 0 }) => atMs));
+  if (name === undefined || latest - (line?.atMs ?? -Infinity) > BACK_OFF_FRESH_MS) return undefined;
   const id = `kube-system/${name}`;
   const containers = await source.session.containers(source.options).catch(() => []);
   const own = containers.filter((one) => one.pod === id && one.name === API_SERVER);
@@ -67,12 +68,6 @@ async function apiServerInBackOff(source: ProblemSource): Promise<Pod | undefine
     restartCount,
     state: { waiting: { reason: 'CrashLoopBackOff', message: '' } },
   };
-}
-
-/** Talos makes the kubelet log JSON, with the time in milliseconds. */
-function timeOf(line: string): number | undefined {
-  const [, ms] = /^\{"ts":(\d+)/.exec(line) ?? [];
-  return ms === undefined ? undefined : Number(ms);
 }
 
 /**

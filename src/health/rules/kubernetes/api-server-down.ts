@@ -45,7 +45,9 @@ export const apiServerDown: Rule = {
           remedy: [
             'Wait two minutes after a start. ',
             inspect('ichor logs CONTROL_PLANE kube-apiserver'),
-            ' shows the log of an API server. If that one runs, allow TCP port 6443 from this computer.',
+            ' shows the log of an API server. If that one runs, allow TCP port 6443 from this computer. If it has not started since its settings were corrected, run ',
+            conditional('ichor talosctl CONTROL_PLANE -- service kubelet restart'),
+            '.',
           ],
           evidence: [`Kubernetes: ${evidence.whyNoKubernetes}`],
         },

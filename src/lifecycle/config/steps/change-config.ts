@@ -52,6 +52,7 @@ import { aftereffectsAt, type Restart } from '../aftereffects.ts';
 import { upgradeAwaitedBy } from '../component-settings.ts';
 import { sendPlannedChanges } from '../planned-changes.ts';
 import { splitRestarts } from '../split-restarts.ts';
+import { restartStuckKubelet } from '../stuck-api-server.ts';
 
 export type ChangeStep = NodeStep<
   ConfigChanges & {
@@ -99,6 +100,8 @@ export const changeConfig = defineStep<ChangeStep>({
     return `change the config of ${step.node}: ${step.args.changes.join(', ')}${restarts}`;
   },
   judge,
+  whileWaiting: ({ node, args }, tools, report) =>
+    args.mends && args.restarts.includes('kube-apiserver') ? restartStuckKubelet(node, tools, report) : undefined,
   action: {
     admit,
     run: (step, context) => changeNode(step, context, (node) => run(step, context, node)),
