@@ -12,7 +12,14 @@ import { doctorLayer } from './doctor-layer.ts';
 import { firstRepository } from './first-repository.ts';
 import { flannel, helmPod, lateFlannel } from './flannel.ts';
 import { fluxBringUp, fluxCredentials, fluxRebuild } from './flux.ts';
-import { badApiServerArgument, badKubeletArgument, badMirror, fullEtcd, refusedApiServerArgument } from './mistakes.ts';
+import {
+  badApiServerArgument,
+  badKubeletArgument,
+  badMirror,
+  firstApiServerArgument,
+  fullEtcd,
+  refusedApiServerArgument,
+} from './mistakes.ts';
 import { growToVip, movedAlready, moveHouse, moveHouseAlone, newAddress, rename } from './moves.ts';
 import { deadGateway, deadResolver, networkKept, platformGateway } from './network.ts';
 import { nextTalos } from './next-talos.ts';
@@ -89,6 +96,7 @@ export const SCENARIOS: readonly Scenario[] = [
   removeControlPlane,
 
   badMirror,
+  firstApiServerArgument,
   limitedAccess,
   twoRuns,
   lastCopy,

@@ -49,21 +49,39 @@ export const refusedApiServerArgument: Scenario = {
   on: { controlPlanes: 1, workers: 0 },
   async run(lab) {
     const good = lab.file;
-    const setEventTtl = (value: string): void => {
-      lab.write(good);
-      lab.edit((file) => file.patches.push({ cluster: { apiServer: { extraArgs: { 'event-ttl': value } } } }));
-    };
-    setEventTtl('2days');
+    setEventTtl(lab, good, '2days');
 
     await expectRefusal(lab, /step-failed.*invalid argument .*2days.* for .*--event-ttl/);
     // The second run has nothing to send, and must not wait either.
     await expectRefusal(lab, /invalid argument .*2days/);
 
-    setEventTtl('48h');
+    setEventTtl(lab, good, '48h');
     await lab.ichor('apply --yes');
     expect(await nodesWith(lab, 'event-ttl: 48h')).toEqual(['cp-1']);
   },
 };
+
+export const firstApiServerArgument: Scenario = {
+  name: 'first-api-server-argument',
+  makesFaults: true,
+  title: 'an argument that the API server refuses at the first bring-up is named, and corrected through the file',
+  on: { isBlank: true, controlPlanes: 1, workers: 0 },
+  async run(lab) {
+    const good = lab.file;
+    setEventTtl(lab, good, '2days');
+    await lab.ichorUntil('apply --yes', /invalid argument .*2days/);
+
+    // The kubelet has never reached an API server, and starts the corrected one only after a restart.
+    setEventTtl(lab, good, '48h');
+    await lab.ichor('apply --yes');
+    expect(await nodesWith(lab, 'event-ttl: 48h')).toEqual(['cp-1']);
+  },
+};
+
+function setEventTtl(lab: Lab, good: Lab['file'], value: string): void {
+  lab.write(good);
+  lab.edit((file) => file.patches.push({ cluster: { apiServer: { extraArgs: { 'event-ttl': value } } } }));
+}
 
 /** The run ends by itself, long before the ten minutes that a step may take. */
 async function expectRefusal(lab: Lab, cause: RegExp): Promise<void> {
