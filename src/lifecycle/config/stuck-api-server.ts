@@ -3,7 +3,7 @@
  * the pod's next version (kubernetes issue 105543). A new kubelet knows only the new version. Its restart stops no pod.
  */
 import type { Report } from '../../base/report.ts';
-import { serviceStartTime } from '../../observe/facts/service-start.ts';
+import { serviceStartTime } from '../../observe/symptoms/service-start.ts';
 import { STATIC_PODS } from '../../observe/facts/static-pods.ts';
 import { readKubeletLog } from '../../observe/symptoms/kubelet-log.ts';
 import { openNode, type OpenNode } from '../core/step/change-node.ts';

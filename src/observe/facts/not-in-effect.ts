@@ -11,7 +11,7 @@ import { kernelParamKind } from '../../talos-api/resources/kernel.ts';
 import { readActiveMachineConfig } from '../../talos-api/resources/machine-config.ts';
 import type { FactReaders, FactSource } from './fact-reader.ts';
 import { read, unread, valueOf, type NodeObservation } from './observation.ts';
-import { serviceStartTime } from './service-start.ts';
+import { serviceStartTime } from '../symptoms/service-start.ts';
 import { KUBELET_SPEC, readStaticPods, STATIC_PODS, whyPodLags } from './static-pods.ts';
 
 export interface LaggingComponent {

@@ -8,7 +8,7 @@ import type { TalosNodeSession } from '../../talos-api/port.ts';
 import type { Resource } from '../../talos-api/resource.ts';
 import { staticPodStatusKind, type StaticPodStatus } from '../../talos-api/resources/kubernetes.ts';
 import type { FactSource } from './fact-reader.ts';
-import { serviceStartTime } from './service-start.ts';
+import { serviceStartTime } from '../symptoms/service-start.ts';
 
 export const STATIC_POD_COMPONENTS = ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler'] as const;
 export const STATIC_PODS = { namespace: 'k8s', type: 'StaticPods.kubernetes.talos.dev' } as const;

@@ -8,7 +8,7 @@ import { monotonic, type Clock } from '../../base/system.ts';
 import { read, unread, type Fact, type KubeletObservation } from '../facts/observation.ts';
 import type { NodeSessions } from '../discovery/node-sessions.ts';
 import type { KubernetesReader } from '../facts/kubernetes.ts';
-import { serviceStartTime } from '../facts/service-start.ts';
+import { serviceStartTime } from '../symptoms/service-start.ts';
 
 /** The directory of the kubelet's client certificates. Each rotation adds a `kubelet-client-<time>.pem` (client-go util/certificate). */
 const PKI = '/var/lib/kubelet/pki';

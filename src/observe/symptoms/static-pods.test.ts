@@ -77,13 +77,16 @@ const LATEST = JSON.stringify({ ts: 600_000, msg: 'Error updating node status, w
 const IN_USE = 'failed to listen on 0.0.0.0:6443: bind: address already in use';
 const PENDING = [{ state: { waiting: { reason: 'ContainerCreating' } } }];
 
-test.each<[string, { statuses?: object[]; kubelet?: string[]; isRunning?: boolean; line?: string }, number]>([
+test.each<
+  [string, { statuses?: object[]; kubelet?: string[]; isRunning?: boolean; line?: string; startedMs?: number }, number]
+>([
   ['the status froze before the crash', { statuses: PENDING }, 1],
   ['there is no status after a boot', {}, 1],
   ['the status has the crash too', { statuses: [{ state: { waiting: { reason: 'CrashLoopBackOff' } } }] }, 1],
   ['it is ready again', { statuses: [{ ready: true, state: { running: {} } }] }, 0],
   ['it runs again', { isRunning: true }, 0],
   ['its back-off was minutes ago', { kubelet: [backOff(300), LATEST] }, 0],
+  ['its back-off was before the kubelet restarted', { startedMs: 595_000 }, 0],
   ['it had no back-off', { kubelet: [LATEST] }, 0],
   ['the kubelet has no log', { kubelet: [] }, 0],
   ['the old server still has the port', { line: IN_USE }, 0],
@@ -93,15 +96,28 @@ test.each<[string, { statuses?: object[]; kubelet?: string[]; isRunning?: boolea
     statuses = [],
     kubelet = [backOff(590), LATEST],
     isRunning = false,
+    startedMs = 1_000,
     line = 'Error: unknown flag: --x',
   } = given;
   const pod = 'kube-system/kube-apiserver-cp-1';
   const session = {
     listResources: async () => statuses.map((one) => ({ metadata: { id: pod }, spec: { containerStatuses: [one] } })),
-    containers: async () => [{ id: `${pod}:a`, name: 'kube-apiserver', pod, isRunning, image: 'api:v1.36.1' }],
-    logs: ({ id }: { id: string }) => (id === 'kubelet' ? kubelet : [`2026-01-01T00:00:00Z stderr F ${line}`]),
+    containers: async () => [
+      { id: 'earlier', name: 'kube-apiserver', pod, isRunning: false, image: 'api:v1.36.1' },
+      { id: 'latest', name: 'kube-apiserver', pod, isRunning, image: 'api:v1.36.1' },
+    ],
+    logs: ({ id }: { id: string }) =>
+      ({
+        kubelet,
+        earlier: ['2026-01-01T00:00:00.123456789Z stderr F Error: unknown flag: --corrected'],
+        latest: [`2026-01-01T00:01:00.123456789Z stderr F ${line}`],
+      })[id],
   };
-  const source = Object.assign(Object.create(null), { session, options: {}, services: [{ id: 'etcd' }] });
+  const services = [
+    { id: 'etcd' },
+    { id: 'kubelet', state: 'Running', events: [{ state: 'Running', atMs: startedMs }] },
+  ];
+  const source = Object.assign(Object.create(null), { session, options: {}, services });
 
   const found = await readPodProblems(source);
 

@@ -1,6 +1,7 @@
 /** Static pods that crash or whose image cannot be pulled, as the kubelet reports them to Talos or logs them. This works without the Kubernetes API. */
 import * as z from 'zod';
 import { count, defineKind, readAll, text } from '../../talos-api/resources/kind.ts';
+import { serviceStartTime } from './service-start.ts';
 import { condenseFatal, fatalLine } from './fatal-line.ts';
 import { readKubeletLog } from './kubelet-log.ts';
 import { condenseMessage, readLog, type NodeProblem, type ProblemSource } from './problem.ts';
@@ -53,7 +54,9 @@ const BACK_OFF_FRESH_MS = 45_000;
  */
 async function apiServerInBackOff(source: ProblemSource): Promise<Pod | undefined> {
   const log = await readKubeletLog(source);
-  const line = log.findLast(({ text }) => BACK_OFF.test(text));
+  const kubelet = source.services.find(({ id }) => id === 'kubelet');
+  const startedMs = (kubelet && serviceStartTime(kubelet)) ?? 0;
+  const line = log.findLast(({ atMs = 0, text }) => atMs > startedMs && BACK_OFF.test(text));
   const [, delay, name] = BACK_OFF.exec(line?.text ?? '') ?? [];
   const latest = Math.max(...log.map(({ atMs = 0 }) => atMs));
   if (name === undefined || latest - (line?.atMs ?? -Infinity) > BACK_OFF_FRESH_MS) return undefined;
@@ -118,10 +121,15 @@ async function isGoingDown({ session, options }: ProblemSource): Promise<boolean
 /** Reads 300 lines, since a controller manager that loses its lease then logs a line for every controller that stops. */
 async function lastLines(source: ProblemSource, pod: string): Promise<readonly string[]> {
   const containers = await source.session.containers(source.options).catch(() => []);
-  const ended = containers.find((container) => container.pod === pod && !container.isRunning);
-  if (ended === undefined) return [];
-  const lines = await readLog(source, { id: ended.id, namespace: 'k8s.io', tailLines: 300 });
+  const ended = containers.filter((container) => container.pod === pod && !container.isRunning);
+  const logs = await Promise.all(ended.map(({ id }) => readLog(source, { id, namespace: 'k8s.io', tailLines: 300 })));
+  // A kubelet without an API server leaves the pod's earlier version in place.
+  const [lines = []] = logs.toSorted((a, b) => endOf(b) - endOf(a));
   // Strip the timestamp and stream name that the container runtime puts before each line.
   const messages = lines.map((line) => line.replace(/^\S+ std(out|err) [FP] ?/, ''));
   return messages.filter((line) => condenseMessage(line) !== '');
+}
+
+function endOf(log: readonly string[]): number {
+  return Date.parse(log.at(-1)?.split(' ', 1)[0] ?? '') || 0;
 }
