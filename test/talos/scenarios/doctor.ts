@@ -70,6 +70,7 @@ export const doctorNetwork: Scenario = {
 
 export const doctorSettings: Scenario = {
   name: 'doctor-settings',
+  minutes: 35,
   makesFaults: true,
   title: 'the doctor names bad arguments of kubelet, API server and etcd, a full etcd, and a pod that is rejected',
   on: { controlPlanes: 1, workers: 1 },

@@ -18,6 +18,17 @@ const document = (kind: string, fields: object): object => ({ apiVersion: 'v1alp
 const NEW_ADDRESS = '10.5.0.57';
 
 const FAULTS: Readonly<Record<string, Fault>> = {
+  earlierAddress: {
+    first: /^api-advertised-wrongly/,
+    async make(lab) {
+      await startApiServerAtSecondAddress(lab);
+      return async () => {
+        const [cause] = await askWithoutFile(lab);
+        for (const argv of advisedCommands(cause, { choose: /^talosctl .* restart / })) await lab.real.output(...argv);
+        await expectApiServerAt(lab, addressOf('cp-3'));
+      };
+    },
+  },
   apiService: { first: /^api-service-down/, make: (lab) => create(lab, DEAD_API_SERVICE) },
   webhook: { first: /^webhook-down/, make: (lab) => create(lab, DEAD_WEBHOOK) },
   servingCertificate: {
@@ -66,26 +77,7 @@ const FAULTS: Readonly<Record<string, Fault>> = {
       };
     },
   },
-  address: {
-    first: /^address-changed cp-3$/,
-    async make(lab) {
-      lab.writeFile('moved.yaml', lab.readFile('cp-3.yaml').replace(`${addressOf('cp-3')}/24`, `${NEW_ADDRESS}/24`));
-      await talosctl(lab, 'cp-3', 'apply-config', '--mode=no-reboot', '--file=moved.yaml');
-      const moved = ['talosctl', '-e', NEW_ADDRESS, '-n', NEW_ADDRESS];
-      return async () => {
-        await startApiServerAt(lab, moved);
-        await lab.real.output(...moved, 'apply-config', '--mode=no-reboot', '--file=cp-3.yaml');
-        // The kernel has dropped flannel's routes with the address.
-        const flannel = [
-          '--namespace=kube-system',
-          '--selector=k8s-app=flannel',
-          '--field-selector=spec.nodeName=cp-3',
-        ];
-        await lab.eventually(() => kubectl(lab, 'delete', 'pod', ...flannel));
-        await cureAdvertisedAddress(lab);
-      };
-    },
-  },
+  address: { first: /^address-changed cp-3$/, make: moveNode },
   hostname: {
     first: /^hostname-changed/,
     async make(lab) {
@@ -131,24 +123,40 @@ async function firstCause(lab: Lab, ask: () => Promise<readonly Cause[]>, wanted
   return first;
 }
 
-/** Otherwise it is a race whether cp-3's API server starts while the node has the other address. */
-async function startApiServerAt(lab: Lab, moved: readonly string[]): Promise<void> {
-  await lab.eventually(async () => {
-    const processes = await lab.real.output(...moved, 'processes');
-    if (/kube-apiserver .*--advertise-address=10\.5\.0\.13/.test(processes))
-      await lab.real.output(...moved, 'restart', '-k', 'kube-system/kube-apiserver-cp-3');
-    expect(processes).toContain(`--advertise-address=${NEW_ADDRESS}`);
-  }, 240_000);
+async function moveNode(lab: Lab): Promise<Undo> {
+  // An API server that starts during the move would keep the other address.
+  await expectApiServerAt(lab, addressOf('cp-3'));
+  lab.writeFile('moved.yaml', lab.readFile('cp-3.yaml').replace(`${addressOf('cp-3')}/24`, `${NEW_ADDRESS}/24`));
+  await talosctl(lab, 'cp-3', 'apply-config', '--mode=no-reboot', '--file=moved.yaml');
+  return async () => {
+    const moved = ['talosctl', '-e', NEW_ADDRESS, '-n', NEW_ADDRESS];
+    await lab.real.output(...moved, 'apply-config', '--mode=no-reboot', '--file=cp-3.yaml');
+    // The kernel has dropped flannel's routes with the address.
+    const flannel = ['--namespace=kube-system', '--selector=k8s-app=flannel', '--field-selector=spec.nodeName=cp-3'];
+    await lab.eventually(() => kubectl(lab, 'delete', 'pod', ...flannel));
+  };
 }
 
-/** The API server keeps the other address after the node has returned, until the doctor's advice is followed. */
-async function cureAdvertisedAddress(lab: Lab): Promise<void> {
-  let cause: Cause | undefined;
-  await lab.eventually(async () => {
-    cause = (await askWithoutFile(lab)).find(({ rule }) => rule === 'api-advertised-wrongly');
-    expect(cause).toBeDefined();
-  }, 40_000);
-  for (const argv of advisedCommands(cause, { choose: /^talosctl .* restart / })) await lab.real.output(...argv);
+/** The address is gone afterwards. A move there and back does the same only if it ends before etcd is cut off, when Talos stops the API server. */
+async function startApiServerAtSecondAddress(lab: Lab): Promise<void> {
+  const ip = (verb: string): unknown =>
+    lab.real.inNetworkOf('cp-3', 'ip', 'address', verb, `${NEW_ADDRESS}/24`, 'dev', 'eth0');
+  ip('add');
+  const undo = await patchArguments(lab, 'cp-3', 'kubelet', { 'node-ip': NEW_ADDRESS });
+  await lab.eventually(async () => expect(await kubectl(lab, 'get', 'node/cp-3', '-o', 'wide')).toContain(NEW_ADDRESS));
+  // The new certificate has restarted the API server too, perhaps before the Node had the address.
+  await lab.wait(40_000);
+  if (!(await talosctl(lab, 'cp-3', 'processes')).includes(`--advertise-address=${NEW_ADDRESS}`))
+    await talosctl(lab, 'cp-3', 'restart', '-k', 'kube-system/kube-apiserver-cp-3');
+  await expectApiServerAt(lab, NEW_ADDRESS);
+  await undo();
+  ip('delete');
+}
+
+async function expectApiServerAt(lab: Lab, address: string): Promise<void> {
+  await lab.eventually(async () =>
+    expect(await talosctl(lab, 'cp-3', 'processes')).toContain(`--advertise-address=${address}`),
+  );
 }
 
 function restoreConfig(lab: Lab, node: string): Promise<string> {

@@ -14,7 +14,7 @@ const STATUS = `status --talosconfig ${TALOSCONFIG}`;
 export const talosconfigOnly: Scenario = {
   name: 'talosconfig-only',
   title:
-    'with a talosconfig alone, a healthy cluster has no problem, ten faults get the first cause that a file gives, and a lost quorum is named',
+    'with a talosconfig alone, a healthy cluster has no problem, eleven faults get the first cause that a file gives, and a lost quorum is named',
   on: { isBlank: true, controlPlanes: 3, workers: 0, talos: '1.14.1' },
   makesFaults: true,
   minutes: 45,
