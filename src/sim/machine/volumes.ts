@@ -145,7 +145,8 @@ function reconcileVolume(volumePass: VolumePass, desired: DesiredVolume, before:
 
 function isStillThere(volumePass: VolumePass, { id, label }: DesiredVolume, { disk, index }: VolumeState): boolean {
   if (disk === undefined) return true;
-  if (!presentDisks(volumePass.machine).some(({ name }) => name === disk)) return false;
+  // Talos locates a volume once per boot, so it keeps reporting a disk that was pulled.
+  if (!presentDisks(volumePass.machine).some(({ name }) => name === disk)) return true;
   const { format, partitions } = contentOf(volumePass, disk);
   if (index === undefined) return format !== '';
   return partitions.some((one) => one.index === index && (label === 'existing-volume' || one.label === id));
