@@ -13,7 +13,7 @@ export interface EventLoopWatch {
   ignoreEvent(): void;
 }
 
-export function watchEventLoop(): EventLoopWatch {
+export function watchEventLoop(maxRequestWaitMs = MAX_REQUEST_WAIT_MS): EventLoopWatch {
   let seen = countEvents();
   let ignoredEvents = 0;
   /** The number of I/O requests that have been open for too long and are no longer waited for. */
@@ -35,7 +35,7 @@ export function watchEventLoop(): EventLoopWatch {
     ignoredRequests = Math.min(ignoredRequests, open);
     if (open === ignoredRequests) return false;
     while (open > ignoredRequests) {
-      if (monotonic(wallClock) - startedAt > MAX_REQUEST_WAIT_MS) ignoredRequests = open;
+      if (monotonic(wallClock) - startedAt > maxRequestWaitMs) ignoredRequests = open;
       else {
         await new Promise((resolve) => setTimeout(resolve, 1));
         open = countRequests();

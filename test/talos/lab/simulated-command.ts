@@ -68,9 +68,12 @@ export function runOnSimulation(args: readonly string[], place: Place): Command 
   };
 }
 
+/** A busy disk takes seconds to sync a backup, in which the clock would run past every deadline. */
+const SLOWEST_WRITE_MS = 30_000;
+
 /** Jumps to the next timer when the process has nothing else to do. Unlike the virtual clock, it also waits for files. */
 export function createBusyClock(): Clock & { close(): void } {
-  const [timers, watch] = [new Timers(), watchEventLoop()];
+  const [timers, watch] = [new Timers(), watchEventLoop(SLOWEST_WRITE_MS)];
   // Commands issue their certificates by the real clock, for a day.
   let now = Date.now() + 3_600_000;
   let state: 'idle' | 'running' | 'closed' = 'idle';
