@@ -33,53 +33,6 @@ export function mayNameSecret(key: string): boolean {
   return /key|secret|token|passw|pass$|passphrase|credential/i.test(key);
 }
 
-/** A wide guess for a key of a machine config and everything below it. Saved plans hash the result, so a change makes them stale. */
-export function mayContainSecrets(key: string): boolean {
-  return wordsOf(key).some((word) => SECRET_WORDS.has(word));
-}
-
-const SECRET_WORDS = new Set([
-  'key',
-  'keys',
-  'secret',
-  'secrets',
-  'token',
-  'password',
-  'passphrase',
-  'auth',
-  'credentials',
-  'crt',
-  'ca',
-  'content',
-  'contents',
-  'env',
-  'environment',
-  'variables',
-  'containers',
-  'headers',
-  'username',
-  'identity',
-  'manifests',
-]);
-
-function wordsOf(key: string): readonly string[] {
-  return key
-    .replaceAll(/([a-z0-9])([A-Z])/g, '$1 $2')
-    .toLowerCase()
-    .split(/[^a-z0-9]+/);
-}
-
-/** A wide guess for a value of a machine config. Saved plans hash this result too. */
-export function mayBeSecretValue(value: string): boolean {
-  // Image references hold the schematic id: 64 hexadecimal digits, and public.
-  return SECRET_PARTS.test(value) || KEY_LIKE.test(value.replaceAll(/\b[0-9a-f]{64}\b/g, 'id'));
-}
-
-/** A PEM block, or a long run of letters and digits that no name or version has. */
-const KEY_LIKE = /-----BEGIN|(?=[A-Za-z0-9+/_=-]*\d)(?=[A-Za-z0-9+/_=-]*[A-Za-z])[A-Za-z0-9+/_=-]{40,}/;
-/** A URL with a user or a query (`https://me:password@proxy`, `?jointoken=`), or an argument such as `--admin-password=`. */
-const SECRET_PARTS = /:\/\/(?:[^/\s]*@|\S*\?)|--[\w-]*(?:password|token|secret)[\w-]*=/;
-
 /** A guess for a Helm value, given its dotted name. */
 export function isSecretChartValue(name: string, text: string): boolean {
   return (

@@ -83,9 +83,11 @@ export function printJsonLines(context: Output, values: readonly object[]): void
     context.process.stdout.write(values.map((value) => `${safeJson(jsonText(context, value))}\n`).join(''));
 }
 
-/** Saves a plan, an observation or a report. */
+/** Saves a plan, an observation or a report. People pass these on, so they hold a digest in place of each value that is only for the screen. */
 export function writeJsonFile(context: IchorContext, file: string, value: object): Promise<void> {
-  return replaceFile(resolve(context.cwd, file), `${jsonText(context, value, 2)}\n`);
+  const text = JSON.stringify(context.redactor.redactForStorage(value), jsonValue, 2);
+
+  return replaceFile(resolve(context.cwd, file), `${text}\n`);
 }
 
 /** Replaces the last `count` lines on stderr. It writes once, so that the screen does not flicker. */

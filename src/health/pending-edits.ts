@@ -1,10 +1,16 @@
 /** The edits of the cluster file that the cluster has not received. No check or rule may expect their effect. */
+import { basename } from 'node:path/posix';
 import type { Probe } from '../catalog/probes/probe.ts';
 import type { ConfigDifference } from '../observe/machine-config/diff.ts';
 import type { Cluster, Endpoint } from '../spec/model.ts';
 import { shortName } from '../catalog/extensions/extensions.ts';
-import { shownArgument } from '../observe/machine-config/redact.ts';
 import { volumeNameOf } from '../talos/volume-ids.ts';
+import { shownArgument } from '../talos/settings/shown.ts';
+import { type SettingMatcher, matchSettings, anyOf, nameOfDocument } from '../talos/settings/setting.ts';
+import { NODE_IP } from '../talos/settings/rows/kubelet.ts';
+import { SYSCTLS, KERNEL_MODULES, EXTENSION_SERVICES, WATCHDOG } from '../talos/settings/rows/host.ts';
+import { SYSTEM_DISK_ENCRYPTION, VOLUME_DOCUMENTS } from '../talos/settings/rows/storage.ts';
+import { LINKS } from '../talos/settings/rows/network.ts';
 
 export interface PendingEdits {
   /** The running nodes that have edits. */
@@ -64,10 +70,11 @@ export function withRunningEndpoint(cluster: Cluster, pending: PendingEdits | un
 /** `id` is Talos' id, such as `u-data`. Without it, any volume counts. */
 export function isVolumePending({ settings }: PendingOnNode, id?: string): boolean {
   const name = id && volumeNameOf(id);
-  return settings.some(({ document, path }) =>
-    path.includes('systemDiskEncryption')
+
+  return settings.some((edit) =>
+    SYSTEM_DISK_ENCRYPTION.has(edit)
       ? name === id
-      : document.includes('VolumeConfig/') && (name === undefined || document.endsWith(`/${name}`)),
+      : VOLUME_DOCUMENTS.has(edit) && (name === undefined || nameOfDocument(edit) === name),
   );
 }
 
@@ -77,26 +84,38 @@ export function isProbePending(node: PendingOnNode, probe: Probe): boolean {
   if (probe.kind === 'kernel-argument') return isArgumentPending(node, probe.argument);
   if (probe.kind === 'volume') return isVolumePending(node, probe.id);
   if (probe.kind === 'provisioner-path') return isVolumePending(node, probe.volume);
-  const [place, word] = settingOf(probe) ?? [];
-  return node.settings.some(({ document, path, to, content }) => {
-    if (place?.test(`${document} ${path}`) !== true) return false;
-    const words = [document, path, to, content?.to].join(' ').split(/[^\w.-]+/);
+
+  const { setting, word } = settingProbedBy(probe) ?? {};
+  return node.settings.some((edit) => {
+    if (setting?.has(edit) !== true) return false;
+
+    const words = [edit.document, edit.path, edit.to, edit.content?.to].join(' ').split(/[^\w.-]+/);
     return word === undefined || words.some((one) => one === word || one.endsWith(`.${word}`));
   });
 }
 
-const MODULES = /^KernelModuleConfig| machine\.kernel\./;
-
-/** Where the setting is that the probe verifies, and the word that names it there. */
-function settingOf(probe: Probe): readonly [place: RegExp, word?: string] | undefined {
-  if (probe.kind === 'sysctl') return [/^SysctlConfig| machine\.sysctls/, probe.key];
-  if (probe.kind === 'kernel-module') return [MODULES, probe.name];
-  // Talos names a status after its document: `WatchdogTimerStatuses` reports on `WatchdogTimerConfig`.
-  if (probe.kind === 'resource') return [new RegExp(`^${probe.type.replace(/(Statuses)?\..*/, '')}`)];
-  if (probe.kind === 'watchdog') return [/^WatchdogTimerConfig/];
-  if (probe.kind === 'node-address') return [/\bnodeIP\b/];
-  if (probe.kind === 'link' || probe.kind === 'link-address')
-    return [/^(?!Kube|Sys)\w+Config|network\.interfaces/, probe.prefix];
-  // These files are devices and parameters of modules.
-  return probe.kind === 'file' || probe.kind === 'file-content' ? [MODULES, probe.path.replace(/.*\//, '')] : undefined;
+/** The setting that the probe verifies, and the word that names it there. */
+function settingProbedBy(probe: Probe): { readonly setting: SettingMatcher; readonly word?: string } | undefined {
+  switch (probe.kind) {
+    case 'sysctl':
+      return { setting: SYSCTLS, word: probe.key };
+    case 'kernel-module':
+      return { setting: KERNEL_MODULES, word: probe.name };
+    // These files are devices and parameters of modules.
+    case 'file':
+    case 'file-content':
+      return { setting: KERNEL_MODULES, word: basename(probe.path) };
+    // Talos names a status after its document: `WatchdogTimerStatuses` reports on `WatchdogTimerConfig`.
+    case 'resource':
+      return { setting: matchSettings(probe.type.replace(/(Statuses|Configs)?\..*/, 'Config')) };
+    case 'watchdog':
+      return { setting: WATCHDOG };
+    case 'node-address':
+      return { setting: NODE_IP };
+    case 'link':
+    case 'link-address':
+      return { setting: anyOf(LINKS, EXTENSION_SERVICES), word: probe.prefix };
+    default:
+      return undefined;
+  }
 }

@@ -55,13 +55,13 @@ import { runOperation } from './core/runner/runner.ts';
 import type { AskGates, GateCommands, StepTools } from './core/step/step-context.ts';
 import { bindPlan } from './subjects.ts';
 import type { Redactor } from '../secrets/redact.ts';
-import { formerSecretsPass } from '../observe/observer/former-secrets.ts';
 import { retiredVariablesPass, type VariableDeps } from '../observe/observer/retired-variables.ts';
 import { withObjectGates } from './core/precautions/object-gates.ts';
 import { versionOwnersPass } from '../observe/observer/version-owners.ts';
 import type { BootServers } from './core/step/step-context.ts';
+import { ConfigSecrets, type ConfigSecretsDeps } from '../observe/observer/config-secrets.ts';
 
-export interface LifecycleDeps extends StatusDeps, Pick<VariableDeps, 'variables'> {
+export interface LifecycleDeps extends StatusDeps, Pick<VariableDeps, 'variables'>, Pick<ConfigSecretsDeps, 'samples'> {
   readonly runId: string;
   /** Resolves when `rendered` has all secrets; absent if it already does. Planning need not wait for it. */
   readonly secretsMade?: Promise<void>;
@@ -155,7 +155,7 @@ function assembleLifecycle(deps: DepsWithIssuer): Lifecycle {
   const addons = sources && new AddonInstaller(sources, deps.clock, deps.digest);
   const observer = openObserver(deps, consents.words, cniInGit, addons);
   const journal = journalSink(deps);
-  const emit: Emit = createEmitter(deps.runId, deps.clock, [redactingSink(deps.redactor, [deps.sink, journal.sink])]);
+  const emit: Emit = createEmitter(deps.runId, deps.clock, [redactingSink(deps.redactor, deps.sink), journal.sink]);
   const lease = createRunLease(deps, observer, emit);
   const baseDeps = runDepsOf(deps, observer, emit, consents);
   const runDeps = { ...baseDeps, tools: { ...baseDeps.tools, cniInGit, addons }, lease };
@@ -187,7 +187,7 @@ function assembleLifecycle(deps: DepsWithIssuer): Lifecycle {
     apply: (request, signal) => run(converge(request), request, signal),
     otherRun: (signal) => status.leaseHolder(signal),
     status: (signal, options = {}) => status.status(() => plan({}, signal, true), options, signal),
-    redactedConfigs: (signal) => readRedactedConfigs(observer.reach, runDeps.rendered, signal),
+    redactedConfigs: (signal) => readRedactedConfigs(observer.reach, { ...deps, rendered: runDeps.rendered }, signal),
     seenAddons: (observation) => seenAddons(deps.cluster, observation, deps.digest),
     keptSecrets: async (signal) => readKept(runDeps, (await plan({}, signal)).observation, signal),
     rest: (pauseMs, signal) => waitForChange(deps.clock, pollPauseFor(deps, observer, pauseMs), signal),
@@ -249,11 +249,12 @@ function openObserver(
   cniInGit: ReadCniInGit,
   addons?: AddonInstaller,
 ): LiveObserver {
-  return withPasses(createObserver(deps), [
+  const configSecrets = new ConfigSecrets(deps);
+
+  return withPasses(createObserver({ ...deps, onConfigs: (node, configs) => configSecrets.learn(node, configs) }), [
     registeredAddressesPass(deps.cluster),
     ...(deps.issuer === undefined ? [] : [deps.issuer.pass]),
-    formerSecretsPass(deps.redactor),
-    retiredVariablesPass(deps),
+    retiredVariablesPass(deps, configSecrets),
     bundlePass(deps),
     powerObservationPass(deps),
     endpointObservationPass(deps),
@@ -336,6 +337,7 @@ function runDepsOf(deps: LifecycleDeps, observer: LiveObserver, emit: Emit, cons
       reach: observer.reach,
       rendered: deps.rendered,
       digest: deps.digest,
+      redactRecord: deps.redactor.redactForStorage,
       confirmed: consents.words,
       openApi,
       rebootMode: deps.rebootMode,
@@ -356,7 +358,7 @@ function runDepsOf(deps: LifecycleDeps, observer: LiveObserver, emit: Emit, cons
     },
     clock: deps.clock,
     emit,
-    redactPlan: deps.redactor.redactJson,
+    redactPlan: deps.redactor.redactForStorage,
     parallel: deps.parallel,
     minPauseMs: deps.minPauseMs,
     consents,
@@ -394,11 +396,8 @@ function allowManyListeners(signal: AbortSignal): void {
   setMaxListeners(0, signal);
 }
 
-function redactingSink(redactor: Redactor, sinks: readonly EventSink[]): EventSink {
-  return (event) => {
-    const redacted = redactor.redactJson(event);
-    for (const sink of sinks) sink(redacted);
-  };
+function redactingSink(redactor: Redactor, sink: EventSink): EventSink {
+  return (event) => sink(redactor.redactJson(event));
 }
 
 function journalSink(deps: LifecycleDeps): { readonly sink: EventSink; readonly settled: () => Promise<void> } {
@@ -411,7 +410,8 @@ function journalSink(deps: LifecycleDeps): { readonly sink: EventSink; readonly 
   return {
     sink(event) {
       // Keep appending after a failure: a store that recovers writes the missed events along with the next one.
-      if (deps.isJournaled !== false) last = deps.journal.append(deps.cluster.name, event).catch(fail);
+      if (deps.isJournaled === false) return;
+      last = deps.journal.append(deps.cluster.name, deps.redactor.redactForStorage(event)).catch(fail);
     },
     settled: () => last,
   };

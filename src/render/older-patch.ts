@@ -17,6 +17,8 @@ import { isShadowed, withFieldsJoined } from './split-fields.ts';
 import { patchedValues, patchesKey } from '../spec/patched.ts';
 import { once } from '../base/once.ts';
 import { isEmptyYaml } from '../base/yaml-text.ts';
+import { matchSettings, legacyField } from '../talos/settings/setting.ts';
+import { API_SERVER } from '../talos/settings/rows/control-plane.ts';
 
 /** A patch field, and the document kinds that can replace it. */
 export interface MovedField {
@@ -115,7 +117,10 @@ export class OlderPatches {
     const isWhole = isMigratedWhole(text);
     // Talos sends `extraManifestHeaders` only for the manifests of the old field.
     const isMigrated = ({ path }: MovedField): boolean =>
-      isWhole && !(path === 'cluster.extraManifests' && patchesKey({ patches }, 'extraManifestHeaders'));
+      isWhole &&
+      !(
+        matchSettings('cluster.extraManifests').is(legacyField(path)) && patchesKey({ patches }, 'extraManifestHeaders')
+      );
     const unmigrated = fields
       .filter((one) => !(asDocument?.(one) ?? [isMigrated, isReplaced, isRefused, isOverridden].some((is) => is(one))))
       .map(({ path }) => path);
@@ -123,7 +128,7 @@ export class OlderPatches {
     const migrated = this.#read(text, unmigrated);
     // A worker ignores the fields of the control plane.
     for (const loss of migrated.losses)
-      if (role === 'controlplane' || !loss.path.startsWith('cluster.apiServer')) onLoss?.(loss);
+      if (role === 'controlplane' || !API_SERVER.has(legacyField(loss.path))) onLoss?.(loss);
     return migrated.text;
   }
 

@@ -14,6 +14,10 @@ export interface Redactor {
   redact(text: string): string;
   /** Redacts plain data and keeps its shape. An ordinary word is never replaced in keys, ids and states. Unchanged parts are not copied. */
   redactJson<T>(value: T): T;
+  /** Declares values that the user may see on a screen, and that nothing which Ichor stores or sends may hold. `digest` must be keyed. */
+  withhold(values: Iterable<string>, digest: (text: string) => string): void;
+  /** Like `redactJson`, for a journal, a record, a report or a webhook. Each withheld value becomes its digest, so that equal values stay equal. */
+  redactForStorage<T>(value: T): T;
   /** Replaces every occurrence of a known value. For a config, where even an ordinary word may be a password. */
   redactStrictly(text: string): string;
   /** True if a known value occurs anywhere in the text. */
@@ -27,30 +31,59 @@ const COMMAND_START = /(?:(?:^ *|`|: +)(?:ichor|kubectl|talosctl) [^`]*|--confir
 /** A letter or digit at the end, unless it ends a colour code or an escape such as `\n`. */
 const WORD_END = /[A-Za-z\d](?<!\[\d+m|\\[nrt])$/;
 
+const DIGEST_DIGITS = 12;
+
 export function createRedactor(values: Iterable<string> = []): Redactor {
-  const matcher = new SecretMatcher();
+  const secrets = new SecretMatcher();
+  const withheld = new SecretMatcher();
   const publicNames = new Set(['true', 'false', 'null', REDACTED, '(secret)']);
-  const redact = (text: string, isIdentifier: boolean): string => {
-    const matches = matcher.find(text).filter((match) => {
+  let digestOfWithheld: ((text: string) => string) | undefined;
+
+  const matchesIn = (matcher: SecretMatcher, text: string, isIdentifier: boolean): readonly Match[] =>
+    matcher.find(text).filter((match) => {
       if (match.isOrdinary && (isIdentifier || !standsAlone(text, match))) return false;
       return !isPartOfNumber(text, match) && !isWithinName(text, match, publicNames);
     });
-    return replaceQuotedSecrets(replaceMatches(text, matches), REDACTED);
+
+  const redact = (text: string, isIdentifier: boolean): string =>
+    replaceQuotedSecrets(replaceMatches(text, matchesIn(secrets, text, isIdentifier)), REDACTED);
+
+  const redactForStorage = (text: string, isIdentifier: boolean): string => {
+    const redacted = redact(text, isIdentifier);
+    const replacement = (found: string): string => digestMark(digestOfWithheld?.(found) ?? '');
+    return replaceMatches(redacted, matchesIn(withheld, redacted, isIdentifier), replacement);
   };
-  const add = (secrets: Iterable<string>): void => {
-    for (const secret of secrets) matcher.add(secret.trim());
+
+  const add = (added: Iterable<string>): void => {
+    for (const secret of added) secrets.add(secret.trim());
   };
   add(values);
+
   return {
     add,
     keepReadable(names) {
       for (const name of names) publicNames.add(name);
     },
+    withhold(texts, digest) {
+      // A service that watches several clusters keeps the first key, so that a value has one digest for as long as it runs.
+      digestOfWithheld ??= digest;
+      for (const text of texts) withheld.add(text.trim());
+    },
     redact: (text) => redact(text, false),
-    redactJson: (value) => mapStrings(value, false, (text, isValue) => redact(text, !isValue && IDENTIFIER.test(text))),
-    redactStrictly: (text) => replaceMatches(text, matcher.find(text)),
-    holdsSecret: (text) => matcher.find(text).length > 0,
+    redactJson: (value) => mapStrings(value, false, byKindOfText(redact)),
+    redactForStorage: (value) => mapStrings(value, false, byKindOfText(redactForStorage)),
+    redactStrictly: (text) => replaceMatches(text, secrets.find(text)),
+    holdsSecret: (text) => secrets.find(text).length > 0,
   };
+}
+
+function byKindOfText(change: (text: string, isIdentifier: boolean) => string): ChangeText {
+  return (text, isValue) => change(text, !isValue && IDENTIFIER.test(text));
+}
+
+/** What stands for a value with this digest. */
+export function digestMark(digest: string): string {
+  return `<digest:${digest.slice(0, DIGEST_DIGITS)}>`;
 }
 
 /** All secret values of a bundle. Certificates and the cluster id are public. */
@@ -104,13 +137,21 @@ function isWithinName(text: string, { start, end }: Match, names: ReadonlySet<st
 }
 
 /** Matches that overlap or touch get one replacement. */
-function replaceMatches(text: string, matches: readonly Match[]): string {
+function replaceMatches(text: string, matches: readonly Match[], replacement = (_found: string) => REDACTED): string {
+  const spans: { start: number; end: number }[] = [];
+  for (const { start, end } of matches) {
+    const last = spans.at(-1);
+    if (last === undefined || start > last.end) spans.push({ start, end });
+    else last.end = Math.max(last.end, end);
+  }
+
   let result = '';
   let at = 0;
-  for (const { start, end } of matches) {
-    if (start > at || result === '') result += text.slice(at, start) + REDACTED;
-    at = Math.max(at, end);
+  for (const { start, end } of spans) {
+    result += text.slice(at, start) + replacement(text.slice(start, end));
+    at = end;
   }
+
   return result + text.slice(at);
 }
 

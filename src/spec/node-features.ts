@@ -305,6 +305,11 @@ export function samplesFor(cluster: Cluster): readonly ResolvedFeature[] {
   );
 }
 
+/** The values that stand for the file's references in a config that is rendered with samples. */
+export function sampleValues(cluster: Cluster): readonly string[] {
+  return [...new Set([...variableSamples(cluster).values(), ...secretsOf(cluster).map(sampleOf)])];
+}
+
 export function sampleOf({ feature, path: [option = ''] }: FeatureSecret): string {
   if (feature === VARIABLES) return KEY_SAMPLE;
   const lookup = findFeature(feature);

@@ -134,6 +134,7 @@ export class SmallWorld implements Observer {
     return {
       cluster: this.#cluster,
       clock: this.#clock,
+      redactRecord: (value) => value,
       reach: {
         reach: () => Promise.reject(new Error('a step has dialled a node')),
         portState: async () => 'filtered',

@@ -100,12 +100,12 @@ export function generatorsOf(name: string, { deployed }: RepositoryCharts): read
 }
 
 /** A release under `dependsOn` is only awaited. A template may take the name from the set's inputs. */
-function mayGenerate(document: string, name: string): boolean {
-  if (!/^kind: ResourceSet\b/m.test(document)) return false;
-  const [parsed] = documentsOf('', document);
+function mayGenerate(manifest: string, name: string): boolean {
+  if (!/^kind: ResourceSet\b/m.test(manifest)) return false;
+  const [parsed] = documentsOf('', manifest);
   const text =
     parsed === undefined
-      ? document
+      ? manifest
       : JSON.stringify(parsed.fields, (key, value: unknown) => {
           if (key === 'dependsOn') return undefined;
           return key === 'resourcesTemplate' ? String(value).replaceAll(DEPENDS_ON, '') : value;

@@ -41,9 +41,9 @@ export function releaseOutline({ manifest, name }: HelmRelease): readonly Manife
   );
 }
 
-function withoutSchema(document: string): string {
-  if (!/^kind: "?CustomResourceDefinition"?$/m.test(document)) return document;
-  return document
+function withoutSchema(manifest: string): string {
+  if (!/^kind: "?CustomResourceDefinition"?$/m.test(manifest)) return manifest;
+  return manifest
     .split(/^(?=\w)/m)
     .filter((key) => !key.startsWith('spec:'))
     .join('');

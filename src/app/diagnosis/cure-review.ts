@@ -19,6 +19,7 @@ import {
 } from '../../lifecycle/core/index.ts';
 import { valueOf, type Observation } from '../../observe/facts/observation.ts';
 import { affectsTalosManifests, isKubernetesImage } from '../../observe/machine-config/kubernetes-images.ts';
+import { isOfImage } from '../../talos/settings/outside-config.ts';
 
 export interface Preview {
   readonly observation: Observation;
@@ -64,7 +65,7 @@ export function reviewCure({ settings, flags }: CureRequest, preview: Preview): 
   const later = [
     ...left.filter(({ confirm }) => confirm.every((token) => flags.confirm.includes(token))),
     ...fates.filter((one) => isKubernetesImage(one) && one.step === undefined && !one.isHeld),
-  ].filter((one) => !isOwn(one) && (one.document === 'image' || !needsPrune(one)));
+  ].filter((one) => !isOwn(one) && (isOfImage(one) || !needsPrune(one)));
   const obstacle = obstacleOf(plan, own, left.filter(isOwn));
   const disturbs = steps.some((step) => step.impact !== 'live' || traitsOf(step).addon?.isUpdate === true);
   return {
@@ -153,8 +154,8 @@ function stepTexts(steps: readonly Step[]): readonly string[] {
   });
 }
 
-function stageTexts({ steps, path = [] }: Plan): readonly string[] {
-  const further = steps.some(isUpgrade) ? path.slice(1) : [];
+function stageTexts({ steps, path: stages = [] }: Plan): readonly string[] {
+  const further = steps.some(isUpgrade) ? stages.slice(1) : [];
   return further.map(({ part, version }) => `go on towards ${part === 'talos' ? 'Talos' : 'Kubernetes'} ${version}`);
 }
 

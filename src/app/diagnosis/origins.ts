@@ -5,7 +5,7 @@ import { findProblems } from '../../health/diagnose.ts';
 import type { Evidence, FileSetting } from '../../health/evidence.ts';
 import { readEditedObjects } from '../../health/gather/edited-objects.ts';
 import type { GatherOptions } from '../../health/gather/gather.ts';
-import { overlaps, placeOf, quotedPart, type Place } from '../../health/origin/match.ts';
+import { quotedPart } from '../../health/origin/match.ts';
 import { pathOf, questionOf, type Question } from '../../health/origin/trace.ts';
 import { INLINE_MANIFESTS } from '../../health/rules/settings.ts';
 import { controlPlaneEvidence, isUp } from '../../health/search.ts';
@@ -17,10 +17,10 @@ import { settingLeaves, settingsOfFile } from '../../render/provenance.ts';
 import { plainObject } from '../../spec/import/machine-configs.ts';
 import { textAt } from '../../talos/effective/accessors.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
-import { sampleOf, samplesFor, secretsOf } from '../../spec/node-features.ts';
-import { variablesIn } from '../../spec/patch-variables.ts';
+import { samplesFor, sampleValues } from '../../spec/node-features.ts';
 import { configValues } from '../../talos/config-values.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
+import { type SettingName, nameOfSpelling, overlapsSetting } from '../../talos/settings/setting.ts';
 
 interface Sources extends Pick<GatherOptions, 'sessions'> {
   readonly cluster: Cluster;
@@ -48,7 +48,7 @@ function fileSettings(
   { cluster, bundle }: Sources,
 ): readonly FileSetting[] {
   const features = samplesFor(cluster);
-  const samples = [...variablesIn(features).values(), ...secretsOf(cluster).map(sampleOf)];
+  const samples = sampleValues(cluster);
   const running = cluster.running?.configOf(node.name);
   const settings =
     cluster.running === undefined
@@ -58,7 +58,9 @@ function fileSettings(
         }))
       : runningSettings(node, running ?? '');
   return settings.flatMap(({ value, where, ...place }) => {
-    const asking = questions.filter(({ patterns }) => patterns.some((pattern) => overlaps(place, pathOf(pattern))));
+    const asking = questions.filter(({ patterns }) =>
+      patterns.some((pattern) => overlapsSetting(place, pathOf(pattern))),
+    );
     const hasSecret = samples.some((sample) => value.includes(sample));
     const isManifest = isInlineManifest(place) && questions.some(({ readsManifests }) => readsManifests);
     if (asking.length === 0 && !hasSecret && !isManifest) return [];
@@ -92,8 +94,8 @@ function runningSettings(node: NodeSpec, config: string) {
   });
 }
 
-function isInlineManifest(place: Place): boolean {
-  return INLINE_MANIFESTS.some((pattern) => overlaps(place, placeOf(pattern)));
+function isInlineManifest(place: SettingName): boolean {
+  return INLINE_MANIFESTS.some((pattern) => overlapsSetting(place, nameOfSpelling(pattern)));
 }
 
 function objectsIn(manifest: string): readonly string[] {

@@ -52,7 +52,7 @@ export async function writeApplyRecord(
   record: ApplyRecord,
   redactor: Redactor,
 ): Promise<void> {
-  await records.update(cluster, NAME, () => redactor.redactJson(record));
+  await records.update(cluster, NAME, () => redactor.redactForStorage(record));
 }
 
 /** Hashes the step ids, ignoring cleanup steps. */

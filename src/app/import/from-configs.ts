@@ -36,7 +36,6 @@ import { specText } from '../../spec/import/write-spec.ts';
 import { loadCluster } from '../../spec/load.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { encodeDocumentsFor } from '../../talos/documents-text.ts';
-import { isBundleField } from '../../talos/documents/secret-fields.ts';
 import { applyPatches } from '../../talos/patch/patch.ts';
 import type { Schematic } from '../../talos/schematic/schematic.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
@@ -57,6 +56,7 @@ import { renovateNotes } from '../../spec/import/renovate-comments.ts';
 import { withAddonComments } from './addons/version-comments.ts';
 import { importWithValidKeys } from './valid-keys.ts';
 import { valueAt } from '../../spec/patch-facts.ts';
+import { FROM_BUNDLE } from '../../talos/settings/rows/keys.ts';
 
 export interface ImportTools extends Pick<FileCheck, 'verify' | 'readFile'>, Pick<ChainInput, 'readClone'>, ChainCheck {
   readonly random: Random;
@@ -328,7 +328,7 @@ async function remaindersOf(
   const text = specText(factorOutSharedValues(draft));
   const { understood: cluster, findings } = await loadCluster({
     path: CLUSTER_FILE,
-    readFile: (path) => (path === CLUSTER_FILE ? text : readFile?.(path)),
+    readFile: (file) => (file === CLUSTER_FILE ? text : readFile?.(file)),
   });
   if (cluster === undefined) {
     const errors = findings.filter(({ severity }) => severity === 'error').map(({ message }) => message);
@@ -362,7 +362,7 @@ function differencesOf(
       const original = configs.get(node.name)?.documents ?? [];
       return configDifferences(node.name, original, render(node, original));
     })
-    .filter(({ document, path }) => hasBundle || !isBundleField(document.split('/')[0] ?? '', path.split('.')));
+    .filter((difference) => hasBundle || !FROM_BUNDLE.has(difference));
 }
 
 /** Whether a patch would still change the config. */

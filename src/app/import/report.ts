@@ -68,7 +68,7 @@ export function redacted(findings: readonly Finding[], secrets: readonly string[
 }
 
 export function loadDraft(text: string, readFile: FileCheck['readFile']): Promise<LoadResult> {
-  return loadConfigured({ path: CLUSTER_FILE, readFile: (path) => (path === CLUSTER_FILE ? text : readFile?.(path)) });
+  return loadConfigured({ path: CLUSTER_FILE, readFile: (file) => (file === CLUSTER_FILE ? text : readFile?.(file)) });
 }
 
 async function loadAndVerify(text: string, { verify, readFile }: FileCheck): Promise<LoadResult> {

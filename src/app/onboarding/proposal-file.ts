@@ -2,7 +2,6 @@
 import type { Fields } from '../../base/record.ts';
 import { stallsWithIsolation } from '../../catalog/versions.ts';
 import type { Survey } from '../../observe/discovery/survey.ts';
-import { shownArgument } from '../../observe/machine-config/redact.ts';
 import { fieldLines, nodeBlock } from '../../spec/edit-nodes.ts';
 import { isInside, parseCidr } from '../../spec/ip.ts';
 import { SCHEMA_LINE } from '../../spec/schema-url.ts';
@@ -14,6 +13,7 @@ import { schedulesOnControlPlanes, type ClusterProposal, type NodeProposal } fro
 import { versionLines } from '../../spec/renovate.ts';
 import { optionalProfiles } from './profiles.ts';
 import { ownFields, sharedFields, withValues } from './shared-fields.ts';
+import { shownArgument } from '../../talos/settings/shown.ts';
 
 export const NEW_SECRETS_FILE = 'secrets.sops.yaml';
 

@@ -11,7 +11,7 @@ import { createLifecycle, type Lifecycle, type LifecycleDeps } from '../../lifec
 import { NodeSessions } from '../../observe/discovery/node-sessions.ts';
 import { createDigest } from '../../observe/machine-config/digest.ts';
 import { createOlderForms, renderAll, type OpenedSecrets } from '../../observe/machine-config/render-nodes.ts';
-import { mayHavePlainVar } from '../../spec/node-features.ts';
+import { mayHavePlainVar, sampleValues } from '../../spec/node-features.ts';
 import { defaultsOf } from '../../observe/machine-config/talos-defaults.ts';
 import type { WantedConfig } from '../../observe/machine-config/wanted-config.ts';
 import { withEffectiveNetwork } from '../../render/configured.ts';
@@ -194,7 +194,7 @@ async function configsOf(
   request: SessionRequest,
   reach: NodeSessions,
   resolver: SecretResolver,
-): Promise<Pick<LifecycleDeps, 'rendered' | 'secretsMade' | 'variables'>> {
+): Promise<Pick<LifecycleDeps, 'rendered' | 'secretsMade' | 'variables' | 'samples'>> {
   const { cluster, bundle } = request;
   if (cluster.running !== undefined) return { rendered: runningConfigs(cluster), variables: [] };
   // Simulated machines get no real secret.
@@ -217,7 +217,7 @@ async function configsOf(
   const variables = usesSamples
     ? []
     : [...variablesIn(features).values()].filter((value) => !ephemeral.includes(value));
-  if (!('draft' in bundle)) return { rendered, variables };
+  if (!('draft' in bundle)) return { rendered, variables, samples: usesSamples ? sampleValues(cluster) : [] };
   const secretsMade = bundle.whole.then((whole) => {
     const made = { bundle: whole, features };
     for (const [node, config] of wantedConfigs(renderAll(cluster, made), { cluster, secrets: made, ephemeral }))
@@ -229,7 +229,12 @@ async function configsOf(
 }
 
 function runningConfigs({ nodes, running }: Cluster): ReadonlyMap<string, WantedConfig> {
-  return new Map(nodes.map(({ name }) => [name, { config: running?.configOf(name) ?? '', followsNode: true }]));
+  return new Map(
+    nodes.map((node) => [
+      node.name,
+      { config: running?.configOf(node.name) ?? '', followsNode: true, defaults: defaultsOf(node) },
+    ]),
+  );
 }
 
 /**

@@ -3,8 +3,11 @@
  * redacted, and leaves none of it out: what a sentence has no words for follows it as `path: value`.
  */
 import { withContentShown, type ConfigDifference } from '../../observe/machine-config/diff.ts';
-import { shownContent } from '../../observe/machine-config/redact.ts';
 import { leavesOf } from '../../render/patch-place.ts';
+import { showValue } from '../../talos/settings/shown.ts';
+import { LEGACY_KIND, parseSetting, entryIndex } from '../../talos/settings/setting.ts';
+import { FIREWALL_RULES, FIREWALL_DEFAULT } from '../../talos/settings/rows/network.ts';
+import { AUDIT_RULES, TOKEN_ISSUERS } from '../../talos/settings/rows/control-plane.ts';
 
 /** True for a change to a node's network or to the API server, which a plan never cuts from its list. */
 export function mayDecideAccess({ effect }: ConfigDifference): boolean {
@@ -20,17 +23,16 @@ export function accessTexts(difference: ConfigDifference): readonly string[] | u
   return [...removed.map((text) => `remove ${text}`), ...added.map((text) => `add ${text}`)];
 }
 
-function describe({ document, path }: ConfigDifference, content: string): readonly string[] | undefined {
-  const [kind, name] = document.split('/');
-  const place = `${kind} ${path}`.trim();
-  const [, index] =
-    /^(?:KubeAuditPolicyConfig configuration|v1alpha1 cluster\.apiServer\.auditPolicy)\.rules\[(\d+)\]$/.exec(place) ??
-    [];
-  if (index !== undefined) return [`audit rule ${Number(index) + 1}: ${content.replace(/^\{(.*)\}$/, '$1')}`];
-  if (place === 'NetworkDefaultActionConfig') return eachEntry(content, firewallDefault);
-  if (place === 'NetworkRuleConfig')
-    return eachEntry(content, (take) => `firewall rule ${name}: ${firewallRule(take)}`);
-  return /^KubeAuthenticationConfig configuration\.jwt(\[\d+\])?$/.test(place) ? eachEntry(content, issuer) : undefined;
+function describe(difference: ConfigDifference, content: string): readonly string[] | undefined {
+  if (AUDIT_RULES.isEntry(difference))
+    return [`audit rule ${(entryIndex(difference) ?? 0) + 1}: ${content.replace(/^\{(.*)\}$/, '$1')}`];
+
+  if (FIREWALL_DEFAULT.is(difference)) return eachEntry(content, firewallDefault);
+
+  if (FIREWALL_RULES.is(difference))
+    return eachEntry(content, (take) => `firewall rule ${parseSetting(difference).name}: ${firewallRule(take)}`);
+
+  return TOKEN_ISSUERS.is(difference) || TOKEN_ISSUERS.isEntry(difference) ? eachEntry(content, issuer) : undefined;
 }
 
 /** Returns the values at or below a path, and counts them as shown. */
@@ -38,7 +40,11 @@ type Take = (path: string) => readonly string[];
 
 function eachEntry(content: string, word: (take: Take) => string): readonly string[] | undefined {
   const value = readContent(content);
-  if (typeof value !== 'object' || shownContent([], value) !== content) return undefined;
+  if (
+    typeof value !== 'object' ||
+    showValue({ document: LEGACY_KIND, keys: [], origin: 'file' }, value, 'content') !== content
+  )
+    return undefined;
   return [value].flat().map((entry) => {
     const left = new Map(leavesOf(entry).map(({ keys, value: text }) => [keys.join('.'), text]));
     const sentence = word((path) =>

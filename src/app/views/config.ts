@@ -1,7 +1,6 @@
 /** Renders a node's machine config with secrets redacted, and shows the origin of each value. */
 import { isPair, isScalar, parseAllDocuments, visit } from 'yaml';
 import { createNodeRenderer, renderInput } from '../../observe/machine-config/render-nodes.ts';
-import { isDiskSelector, mayReview, SECRET, shownArgument } from '../../observe/machine-config/redact.ts';
 import { layerText, sourceLayersByLine } from '../../render/annotate.ts';
 import { replay } from '../../render/provenance.ts';
 import { createRedactor, secretValuesOf } from '../../secrets/redact.ts';
@@ -9,6 +8,7 @@ import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import { sampleOf, samplesFor, secretsOf } from '../../spec/node-features.ts';
 import type { Host } from '../environment/host.ts';
 import { throwawayBundle } from '../credentials/secrets.ts';
+import { isDiskSelector, mayReview, SECRET, shownArgument } from '../../talos/settings/shown.ts';
 
 export interface ConfigLine {
   readonly text: string;

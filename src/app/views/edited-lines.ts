@@ -1,13 +1,14 @@
 /** Finds the lines of the user's files that ask for a plan's changes. */
 import { memoizeByObject } from '../../base/once.ts';
 import type { SourcePosition } from '../../base/errors.ts';
-import { isWithinPath, type ConfigDifference } from '../../observe/machine-config/diff.ts';
+import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
 import { renderInput } from '../../observe/machine-config/render-nodes.ts';
 import { settingsOfFile, type FileSetting } from '../../render/provenance.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import { samplesFor } from '../../spec/node-features.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
 import { OLDER_FORMAT } from './plan-settings.ts';
+import { isNestedWith } from '../../talos/settings/setting.ts';
 
 /** Tracing renders a node's config many times, so a large cluster gets lines only for the nodes that are asked for first. */
 const MAX_TRACES = 24;
@@ -30,9 +31,7 @@ export function linesOfSetting(
     if (!traces.has(key) && traces.size >= MAX_TRACES) break;
     const lines = traces.get(key) ?? trace(cluster, { ...spec, talos }, bundle);
     traces.set(key, lines);
-    const own = lines.filter(
-      (one) => one.document === document && (isWithinPath(one.path, path) || isWithinPath(path, one.path)),
-    );
+    const own = lines.filter((line) => isNestedWith(line, { document, path }));
     if (own.length > 0) return [...new Set(own.map(({ where }) => lineText(where)))];
   }
   return [];
@@ -51,12 +50,12 @@ function trace(cluster: Cluster, node: NodeSpec, bundle: SecretsBundle): readonl
 /** The line of a key, or of the nearest key above it, down to `depth` keys. */
 export function linesOfKey(
   cluster: Cluster,
-  path: readonly (string | number)[],
-  depth = path.length,
+  keys: readonly (string | number)[],
+  depth = keys.length,
 ): readonly string[] {
-  const where = cluster.originOf(path)?.where;
+  const where = cluster.originOf(keys)?.where;
   if (where !== undefined) return [lineText(where)];
-  return path.length > depth ? linesOfKey(cluster, path.slice(0, -1), depth) : [];
+  return keys.length > depth ? linesOfKey(cluster, keys.slice(0, -1), depth) : [];
 }
 
 function lineText({ file, line }: SourcePosition): string {

@@ -20,11 +20,11 @@ import {
 } from '../../lifecycle/core/index.ts';
 import { nodeIn } from '../../observe/facts/observation.ts';
 import { etcdOf } from '../../observe/inventory/etcd.ts';
-import { shownArgument } from '../../observe/machine-config/redact.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { type ObjectGate, controlPlanes, wantedIp, type Gate } from '../../spec/model.ts';
 import { namesIn, withNodes, type PlanViewInput } from './plan-view-input.ts';
 import { summarizeContents } from '../../images/disks/foreign.ts';
+import { shownArgument } from '../../talos/settings/shown.ts';
 
 const IRREVERSIBLE_RULES: ReadonlySet<string> = new Set(['etcd-no-way-back', 'config-no-way-back']);
 const OUTAGE_RULE = 'endpoint-gap';

@@ -2,17 +2,19 @@
 import { groupBy } from '../../base/node-names.ts';
 import { memoizeByObject } from '../../base/once.ts';
 import { counted } from '../../base/plural.ts';
-import { changeText, needText, neededName, notInEffectText } from '../../lifecycle/config/index.ts';
+import { changeText, needText, notInEffectText } from '../../lifecycle/config/index.ts';
 import { outcomeOf, sends, type Step } from '../../lifecycle/core/index.ts';
 import { nodeIn, valueOf } from '../../observe/facts/observation.ts';
-import { isWithinPath, shownName, withContentShown, type ConfigDifference } from '../../observe/machine-config/diff.ts';
-import { SECRET } from '../../observe/machine-config/redact.ts';
+import { shownName, withContentShown, type ConfigDifference } from '../../observe/machine-config/diff.ts';
 import { tracedValues } from '../../render/configured.ts';
 import type { TracedValue } from '../../render/feature-values.ts';
 import { featureImage, featuresOf } from '../../spec/node-features.ts';
 import { accessTexts, mayDecideAccess } from './access-settings.ts';
 import type { PlanViewInput } from './plan-view-input.ts';
 import { asWritten } from '../../observe/machine-config/as-written.ts';
+import { SECRET } from '../../talos/settings/shown.ts';
+import { isNotInEffect } from '../../talos/settings/outside-config.ts';
+import { isWithinSetting, settingLabel } from '../../talos/settings/setting.ts';
 
 export interface StepSetting {
   /** The text of the step's outcome, or the name of a document that it sends whole. */
@@ -45,7 +47,7 @@ function featureLines(node: string, settings: readonly StepSetting[]): readonly 
   return [...groupBy(settings, ({ feature }) => feature)].flatMap(([feature, own]) => {
     if (feature === undefined) return [];
     const extensions = own.flatMap(({ extension }) => extension ?? []);
-    const count = new Set(own.flatMap(({ difference }) => (difference ? neededName(difference) : []))).size;
+    const count = new Set(own.flatMap(({ difference }) => (difference ? settingLabel(difference) : []))).size;
     const parts = [
       ...(count === 0 ? [] : [counted(count, 'setting')]),
       ...(extensions.length === 0 ? [] : [`extension${extensions.length > 1 ? 's' : ''} ${extensions.join(', ')}`]),
@@ -79,7 +81,7 @@ export function settingsOf(input: PlanViewInput, step: Step): readonly StepSetti
   const listed = settings.map((declared): StepSetting => {
     const own = sent.find((one) => declared === changeText(one) || declared.startsWith(`${changeText(one)} (`));
     if (own !== undefined) return { declared, difference: own, feature: silentFeatureOf(input, node, own) };
-    const isNeed = (one: ConfigDifference): boolean => declared === needText(neededName(one));
+    const isNeed = (one: ConfigDifference): boolean => declared === needText(settingLabel(one));
     const lack = lacks.find(isNeed);
     if (lack === undefined) return { declared, ...extensionOf(input, node, declared) };
     const difference = differences.find(isNeed);
@@ -115,10 +117,10 @@ function silentFeatureOf(input: PlanViewInput, node: string, difference: ConfigD
 
 /** The feature that sets all of a difference's new values, if they replace nothing but Talos' defaults. */
 function featureOf({ cluster }: PlanViewInput, node: string, difference: ConfigDifference): string | undefined {
-  const { document, path, change, from } = difference;
+  const { change, from } = difference;
   if (change === 'removed') return undefined;
   for (const values of tracesOf(cluster)(node)) {
-    const own = values.filter((one) => one.document === document && isWithinPath(one.path, path));
+    const own = values.filter((one) => one.document === difference.document && isWithinSetting(one, difference));
     const [first] = own;
     if (first === undefined) continue;
     const isNew = ({ feature, generated }: TracedValue): boolean =>
@@ -146,8 +148,8 @@ const tracesOf = memoizeByObject((cluster: PlanViewInput['cluster']) => {
 });
 
 export function settingText(difference: ConfigDifference): string {
-  const { document, change, from, to } = withContentShown(difference);
-  if (document === 'running') return notInEffectText(difference);
+  const { change, from, to } = withContentShown(difference);
+  if (isNotInEffect(difference)) return notInEffectText(difference);
   const name = shownName(difference);
   const shown = (value: string | undefined): string => (value === undefined || value === SECRET ? '' : `: ${value}`);
   if (change === 'removed') return `remove ${name}${shown(from)}`;

@@ -1,7 +1,12 @@
 import { IchorError } from '../../base/errors.ts';
 import { wallClock } from '../../base/system.ts';
 import { futurePatchOf, NEWEST } from '../../catalog/versions.ts';
-import { settingDifferences, withContentShown, type ConfigDifference } from '../../observe/machine-config/diff.ts';
+import {
+  settingDifferences,
+  withContentShown,
+  type ConfigDifference,
+  BOTH_OF_FILES,
+} from '../../observe/machine-config/diff.ts';
 import { markUnknown, unknownSettings } from '../../observe/machine-config/unknown-settings.ts';
 import { generateBundle } from '../../secrets/bundle.ts';
 import type { Cluster } from '../../spec/model.ts';
@@ -33,7 +38,7 @@ export async function runDiff(this: IchorContext, flags: DiffFlags, left: string
     const other = after.get(node);
     if (other === undefined) return [];
     const unknown = [config, other].flatMap((one) => unknownSettings(one, futurePatchOf(NEWEST.minor)));
-    return settingDifferences(config, other).map((difference) => {
+    return settingDifferences(config, other, [], BOTH_OF_FILES).map((difference) => {
       // A place may contain a secret.
       const { place: _, ...shown } = markUnknown(difference, unknown);
       return { node, ...shown };

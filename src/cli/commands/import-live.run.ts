@@ -12,7 +12,6 @@ import { refuseDuringTry } from '../../lifecycle/core/index.ts';
 import { readTalosVersion } from '../../observe/facts/machine.ts';
 import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
 import { isInlineManifestChange } from '../../observe/machine-config/inert-differences.ts';
-import { SECRET } from '../../observe/machine-config/redact.ts';
 import { redactedConfig } from '../../observe/machine-config/redacted-config.ts';
 import { renderAll } from '../../observe/machine-config/render-nodes.ts';
 import { patchesFor } from '../../observe/machine-config/setting-patch.ts';
@@ -31,6 +30,10 @@ import type { ImportLiveFlags } from './import.ts';
 import { openEnvironment } from '../world.ts';
 import { REDACTED } from '../../secrets/redact.ts';
 import { samplesFor } from '../../spec/node-features.ts';
+import { SECRET, leavesOfDocument } from '../../talos/settings/shown.ts';
+import { shellWord } from '../../base/shell-word.ts';
+import { visibilityOf } from '../../talos/settings/table.ts';
+import { settingAt } from '../../talos/settings/setting.ts';
 
 interface RunningConfig {
   readonly node: string;
@@ -67,10 +70,9 @@ export async function runImportLive(
   const chosen =
     names.length === 0 ? found.filter(originatesOnNode) : names.map((name) => findDifferenceByName(found, name, node));
   const taken = chosen.filter(
-    (difference) => ![SECRET, REDACTED].some((mark) => patchText(running, [difference]).includes(mark)),
+    (difference) => !looksSecret(running, difference) && (names.length > 0 || isPublic(running, difference)),
   );
-  for (const difference of chosen.filter((one) => !taken.includes(one)))
-    say(this, `${nameOf(difference)} was skipped, because it may be secret. Add it by hand, as a secret reference.`);
+  for (const difference of chosen.filter((one) => !taken.includes(one))) say(this, whySkipped(running, difference));
   if (taken.length === 0) {
     say(
       this,
@@ -134,8 +136,25 @@ function placeOf({ place = '' }: ConfigDifference): string {
   return place;
 }
 
-function patchText({ config }: RunningConfig, differences: readonly ConfigDifference[]): string {
-  return JSON.stringify(patchesFor(config, differences.map(placeOf)));
+function looksSecret({ config }: RunningConfig, difference: ConfigDifference): boolean {
+  const text = JSON.stringify(patchesFor(config, [placeOf(difference)]));
+
+  return text.includes(SECRET) || text.includes(REDACTED);
+}
+
+/** Free text, such as a udev rule, is written into the cluster file only if the user has named the setting. */
+function isPublic({ config }: RunningConfig, difference: ConfigDifference): boolean {
+  return patchesFor(config, [placeOf(difference)])
+    .flatMap((patch) => leavesOfDocument(difference.document, patch))
+    .every(({ document, keys }) => visibilityOf(settingAt(document, keys)) === 'public');
+}
+
+function whySkipped(running: RunningConfig, difference: ConfigDifference): string {
+  const name = nameOf(difference);
+  const skipped = `${name} was skipped, because it may be secret. Add it by hand, as a secret reference.`;
+  if (looksSecret(running, difference)) return skipped;
+
+  return `${skipped} If it holds no secret, run \`ichor import live ${running.node} ${shellWord(name)}\`.`;
 }
 
 interface Edit {

@@ -25,6 +25,7 @@ import { mkdir } from 'node:fs/promises';
 import { isMovedComment, MOVED_COMMENTS_TEXT, renovateNotes } from '../../spec/import/renovate-comments.ts';
 import type { ConfigFile } from '../../spec/import/machine-configs.ts';
 import { refuseExisting } from './import-target.ts';
+import { isWholeDocument } from '../../talos/settings/setting.ts';
 
 /** The folder of the new cluster file, or `otherwise` if the file is only printed. */
 export function clusterFileFolder(
@@ -223,7 +224,7 @@ function groupDifferenceLines(differences: readonly ConfigDifference[]): readonl
 function valuesText({ path, was, is }: ConfigDifference): string {
   if (was !== undefined && is !== undefined) return `was ${truncateValue(was)}, is ${truncateValue(is)}`;
   const change = is === undefined ? 'left out' : 'added';
-  return path === '' ? change : `${change}: ${truncateValue(was ?? is ?? '')}`;
+  return isWholeDocument({ path }) ? change : `${change}: ${truncateValue(was ?? is ?? '')}`;
 }
 
 function truncateValue(value: string): string {

@@ -163,8 +163,8 @@ function namedFiles(context: IchorContext, names: readonly string[] | undefined)
 
 /** Returns `target` relative to the cluster file's folder, so that the project can be moved as a whole. */
 function pathFrom(home: string, target: string): string {
-  const path = relative(home, target);
-  return isAbsolute(path) || path.startsWith('..') ? path : `./${path}`;
+  const filePath = relative(home, target);
+  return isAbsolute(filePath) || filePath.startsWith('..') ? filePath : `./${filePath}`;
 }
 
 interface OpenedProject {

@@ -346,9 +346,9 @@ function reportNotRehearsed(context: IchorContext, cluster: Cluster): void {
 }
 
 /** An example's addresses are not the user's, so no command that would connect to them is proposed. */
-export function nextCommandsText(path: string): string {
-  const file = shellWord(path);
-  const real = /(^|\/)examples\/[^/]+\/cluster\.yaml$/.test(path)
+export function nextCommandsText(filePath: string): string {
+  const file = shellWord(filePath);
+  const real = /(^|\/)examples\/[^/]+\/cluster\.yaml$/.test(filePath)
     ? 'ichor init --discover  # finds your own machines'
     : `ichor plan --file ${file}  # reads the real machines`;
   return `Next:\n  ichor rehearse ${file} --ui  # the same in a browser\n  ${real}`;

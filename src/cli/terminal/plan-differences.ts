@@ -7,14 +7,16 @@ import { groupBy } from '../../base/node-names.ts';
 import { INSTALL_ONLY, TAINTS_IN_EFFECT } from '../../lifecycle/apply/index.ts';
 import { barringFindings, kindOf, pendingDifferences, type NodeDifference } from '../../lifecycle/core/index.ts';
 import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
-import { effectText } from '../../talos/change-effects.ts';
 import { renderOutcomes, type PlanScreen } from './plan-screen.ts';
 import { asWritten } from '../../observe/machine-config/as-written.ts';
+import { effectText } from '../../talos/settings/effect.ts';
+import { isOfImage } from '../../talos/settings/outside-config.ts';
+import { INSTALLER_IMAGE } from '../../talos/settings/rows/storage.ts';
 
 /** Paragraphs about differences that this plan leaves in place. */
 export function renderPending(screen: PlanScreen): readonly string[] {
   const textOf = ({ node, differences, why }: NodeDifference): string => {
-    const lines = differences.some(({ document }) => document === 'image')
+    const lines = differences.some(isOfImage)
       ? imageLines(screen, node, differences)
       : differences.flatMap((one) => asWritten(screen.cluster, node, one)).map((one) => differenceLine(screen, one));
     return [
@@ -89,7 +91,7 @@ function foundSettings(screen: PlanScreen): readonly string[] {
 /** Describes differences that have no effect. Only `--verbose` shows the stale installer of an upgrade by talosctl, and taints that the Node has. */
 function inertDifferences(screen: PlanScreen): readonly string[] {
   const isOfUpgrade = ({ why, differences }: NodeDifference): boolean =>
-    why === INSTALL_ONLY && differences.every(({ path }) => /\b(install|installer)\.image$/.test(path));
+    why === INSTALL_ONLY && differences.every(INSTALLER_IMAGE.is);
   const inert = screen.plan.differences.filter(
     (one) => one.isInert === true && (screen.isVerbose === true || !(isOfUpgrade(one) || one.why === TAINTS_IN_EFFECT)),
   );

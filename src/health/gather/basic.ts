@@ -21,6 +21,7 @@ import { volumeId } from '../conditions/volumes-ready.ts';
 import { formerAddress } from '../../observe/facts/node-moves.ts';
 import { mediaOf } from '../../catalog/boot.ts';
 import { isSilentMachine } from '../../observe/discovery/silences.ts';
+import { CLUSTER_DNS } from '../../talos/settings/rows/kubelet.ts';
 
 /** Backup and certificate data, read outside the nodes. */
 export interface Upkeep {
@@ -115,7 +116,7 @@ async function readCluster(
   if (kubernetes.kind !== 'open') return undefined;
   // Pods do not ask where the file says while a node has another `clusterDNS`.
   const differences = nodes.flatMap(({ facts }) => valueOf(facts.config)?.differences ?? []);
-  const isAsFile = !differences.some(({ path }) => /cluster-?dns/i.test(path));
+  const isAsFile = !differences.some(CLUSTER_DNS.has);
   const silentNodes = nodes.flatMap(({ node, reached, facts }) =>
     isSilentMachine(reached) ? (valueOf(facts.kubernetesNode)?.name ?? node) : [],
   );

@@ -2,11 +2,11 @@
 import { mentionsSecret } from '../../base/secret-guesses.ts';
 import type { ObjectServer } from '../../kubernetes/port.ts';
 import { readBuiltInManifests } from '../../observe/facts/bootstrap-manifests.ts';
-import { SECRET } from '../../observe/machine-config/redact.ts';
 import type { TalosNodeSession } from '../../talos-api/port.ts';
 import { textAt } from '../../talos/effective/accessors.ts';
 import type { CorefileEdit } from '../evidence.ts';
 import { editorsOf } from './edited-objects.ts';
+import { SECRET } from '../../talos/settings/shown.ts';
 
 const PLACE = { apiVersion: 'v1', plural: 'configmaps', namespace: 'kube-system', name: 'coredns' };
 

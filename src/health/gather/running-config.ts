@@ -2,7 +2,7 @@
 import { optional } from '../../base/record.ts';
 import { quotaOf } from '../../observe/facts/etcd-room.ts';
 import { configValues } from '../../talos/config-values.ts';
-import { secretFieldsIn } from '../../talos/documents/secret-fields.ts';
+import { secretFieldsIn } from '../../talos/settings/secret-fields.ts';
 import { effectiveConfig } from '../../talos/effective/effective-config.ts';
 import { textAt } from '../../talos/effective/accessors.ts';
 import type { RunningConfig } from '../evidence.ts';

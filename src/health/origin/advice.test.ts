@@ -15,14 +15,14 @@ import {
   problem,
   type Change,
 } from '../../../test/support/doctor-evidence.ts';
-import { effectOf } from '../../talos/change-effects.ts';
 import { TABLE_TEXTS } from '../../talos/documents/table-texts.ts';
 import { diagnose, requestedCures } from '../diagnose.ts';
 import { remedyText } from '../remedy.ts';
 import { RULES } from '../rules/all.ts';
-import { placeOf } from './match.ts';
 import { pathOf } from './trace.ts';
 import { cureKey } from './undo.ts';
+import { effectOf } from '../../talos/settings/table.ts';
+import { nameOfSpelling } from '../../talos/settings/setting.ts';
 
 test('every rule whose fix is an edit of the file says which settings or objects can be at fault', () => {
   const silent = RULES.filter(({ find, settings, objects }) => find && !settings && !objects).filter(({ remedy }) =>
@@ -79,7 +79,7 @@ const differsOn = (name: string, ...differences: readonly (readonly [string, obj
     {
       config: {
         differences: differences.map(([setting, more]) => {
-          const one = { ...placeOf(setting), change: 'removed' as const, from: '0', ...more };
+          const one = { ...nameOfSpelling(setting), change: 'removed' as const, from: '0', ...more };
           return { ...one, effect: effectOf(one, 'v1.13.9') };
         }),
       },
@@ -92,7 +92,7 @@ const inFileOf = (name: string, ...settings: readonly (readonly [string, object?
     'wanted',
     {
       settings: settings.map(([setting, more], index) => ({
-        ...placeOf(setting),
+        ...nameOfSpelling(setting),
         where: `cluster.yaml:${17 + index}`,
         ...more,
       })),
@@ -250,7 +250,7 @@ test.each<[string, string, Change, RegExp]>([
       differs([MAX_PODS, { change: 'changed' }]),
       cluster({
         pending: {
-          nodes: [{ name: 'w-1', settings: [placeOf(MAX_PODS)] }],
+          nodes: [{ name: 'w-1', settings: [nameOfSpelling(MAX_PODS)] }],
           newNodes: [],
           removedNodes: [],
           newAddons: [],

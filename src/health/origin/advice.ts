@@ -6,7 +6,7 @@ import { groupBy, nodeNames } from '../../base/node-names.ts';
 import type { ChangedObject, Evidence } from '../evidence.ts';
 import { conditional, deleteCommand, inspect, type Remedy, type RemedyCommand } from '../remedy.ts';
 import { isError, type Problem } from '../rule.ts';
-import { overlaps, settingName } from './match.ts';
+import { settingName } from './match.ts';
 import {
   driftOn,
   isImage,
@@ -22,6 +22,7 @@ import {
 import { canUndo, listed, patchBack, undoOf, type FindPlan, type Undo, type Work } from './undo.ts';
 import { renewalOf } from './renewal.ts';
 import { forNodeConfig } from '../without-file/advice.ts';
+import { overlapsSetting, nameOfDocument } from '../../talos/settings/setting.ts';
 
 type Parts = readonly (string | RemedyCommand)[];
 
@@ -222,7 +223,7 @@ function withUnknownOrigin(general: Parts, remedy: Parts, traced: Traced): Parts
       : [...general, ' If the setting was made on the node by hand, run ', conditional('ichor apply --prune'), '.'];
   if (isQuoted || !problem.some(isError) || evidence.run !== undefined) return general;
   const isListed = (one: Drift): boolean =>
-    patterns.some((pattern) => typeof pattern === 'string' && overlaps(one, pathOf(pattern)));
+    patterns.some((pattern) => typeof pattern === 'string' && overlapsSetting(one, pathOf(pattern)));
   const isClaimed = (one: Drift): boolean =>
     elsewhere.drifted.some((other) => other.node === one.node && settingName(other) === settingName(one));
   // A rule that follows nothing knows its cause. A setting that only the file has is most likely not applied yet.
@@ -267,7 +268,7 @@ function nodesOf(drifted: readonly Drift[]): string {
 
 /** One key of the file may render several settings, and a named document is one thing. The first setting stands for them all. */
 function placesOf(written: readonly Written[]): string {
-  const isNamed = ({ document }: Written): boolean => document.includes('/');
+  const isNamed = (setting: Written): boolean => nameOfDocument(setting) !== undefined;
   const firsts = (all: readonly Written[], keyOf: (one: Written) => string): readonly Written[] =>
     [...groupBy(all, keyOf).values()].map(([first]) => first);
   const places = [

@@ -1,11 +1,11 @@
 /** Shows beside a problem how its nodes differ from the cluster file, whether or not a rule suspects those settings. */
 import { groupBy, nodeNames } from '../../base/node-names.ts';
 import { withContentShown } from '../../observe/machine-config/diff.ts';
-import { SECRET } from '../../observe/machine-config/redact.ts';
 import type { Evidence } from '../evidence.ts';
 import { isError, type Problem } from '../rule.ts';
 import { settingName } from './match.ts';
 import { driftOn, isPending, isUpgrade, type Drift } from './trace.ts';
+import { SECRET } from '../../talos/settings/shown.ts';
 
 const MAX_LINES = 8;
 

@@ -1,12 +1,22 @@
 /** Finds where a fault comes from: a line of the cluster file, a node's config that differs from the file, or a changed Kubernetes object. */
-import { isWithinPath, type ConfigDifference } from '../../observe/machine-config/diff.ts';
-import { SECRET } from '../../observe/machine-config/redact.ts';
+import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
 import type { ChangedObject, Evidence, FileSetting, NodeEvidence } from '../evidence.ts';
 import { pendingOn } from '../pending-edits.ts';
 import type { Problem, SettingPattern } from '../rule.ts';
 import { isUp } from '../search.ts';
-import { overlaps, placeOf, quotedPart, quotesKey, settingName, type Place } from './match.ts';
+import { quotedPart, quotesKey, settingName } from './match.ts';
 import { isKubernetesImage } from '../../observe/machine-config/kubernetes-images.ts';
+import { SECRET } from '../../talos/settings/shown.ts';
+import {
+  type SettingName,
+  nameOfSpelling,
+  isWithinSetting,
+  overlapsSetting,
+  isListEntry,
+  outermostList,
+  endsWithKey,
+} from '../../talos/settings/setting.ts';
+import { kubeletFields } from '../../talos/settings/rows/kubelet.ts';
 
 export interface Drift extends ConfigDifference {
   readonly node: string;
@@ -79,20 +89,20 @@ function wordsOf(problem: Problem): string {
     .join('\n');
 }
 
-export function pathOf(pattern: SettingPattern): Place {
-  return placeOf(typeof pattern === 'string' ? pattern : pattern.quoted);
+export function pathOf(pattern: SettingPattern): SettingName {
+  return nameOfSpelling(typeof pattern === 'string' ? pattern : pattern.quoted);
 }
 
 export function trace(problem: Problem, evidence: Evidence): Trace {
   const { nodes: names, patterns, text } = questionOf(problem, evidence);
   const nodes = evidence.nodes.filter(({ name }) => names.includes(name));
-  const isQuoted = (place: Place, value = ''): boolean =>
+  const isQuoted = (place: SettingName, value = ''): boolean =>
     quotesKey(text, place) || (!isHidden(value) && quotedPart(text, value) !== undefined);
   // An image differs from the file before each upgrade, so it counts only if it is quoted.
-  const isSuspect = (place: Place, mayBeQuoted: boolean): boolean =>
+  const isSuspect = (place: SettingName, mayBeQuoted: boolean): boolean =>
     patterns.some(
       (pattern) =>
-        overlaps(place, pathOf(pattern)) && (mayBeQuoted || (typeof pattern === 'string' && !isImage(place))),
+        overlapsSetting(place, pathOf(pattern)) && (mayBeQuoted || (typeof pattern === 'string' && !isImage(place))),
     );
   // The evidence cannot clear a value that Ichor does not show.
   const drifted = nodes
@@ -141,7 +151,7 @@ function withCopies(atFault: readonly Drift[], { nodes }: Evidence): readonly Dr
 function withReplacedEntries(atFault: readonly Drift[], suspects: readonly Drift[]): readonly Drift[] {
   const isReplaced = (entry: Drift): boolean =>
     entry.change === 'added' &&
-    atFault.some((one) => one.node === entry.node && one.path.endsWith(']') && overlaps(entry, listOf(one)));
+    atFault.some((one) => one.node === entry.node && isListEntry(one) && overlapsSetting(entry, outermostList(one)));
   return suspects.filter((one) => atFault.includes(one) || isReplaced(one));
 }
 
@@ -152,8 +162,8 @@ export function isUpgrade(difference: Drift, { nodes }: Evidence): boolean {
   return isKubernetesImage(difference) && from?.[1] === to?.[1] && runs.includes(from?.[2] ?? '');
 }
 
-export function isImage({ path }: Place): boolean {
-  return /\bimage$/.test(path);
+export function isImage(setting: SettingName): boolean {
+  return endsWithKey(setting, 'image');
 }
 
 /** A difference shows no value for a whole document, and a summary in brackets for a secret or a long list. */
@@ -170,28 +180,21 @@ export function driftOn({ name: node, facts, wanted }: NodeEvidence): readonly D
   // The doctor renders the file with samples in place of its secrets, so those settings always seem to differ.
   const isSample = (one: ConfigDifference): boolean =>
     !needsPrune(one) &&
-    (wanted.settings?.some((setting) => setting.hasSecret === true && overlaps(one, listOf(setting))) ??
+    (wanted.settings?.some((setting) => setting.hasSecret === true && overlapsSetting(one, outermostList(setting))) ??
       (one.change === 'changed' && one.to === SECRET));
   return (
     (facts.config?.differences ?? [])
       .filter((one) => one.isInert !== true && !isSample(one))
       // A kubelet reads its taints only when it registers, so a run leaves them in its config.
-      .filter(({ path }) => !path.includes('registerWithTaints'))
+      .filter((one) => !kubeletFields('registerWithTaints').has(one))
       .map((one) => ({ ...one, node }))
   );
-}
-
-/** A list entry with another value is another entry, so its whole list is uncertain. */
-function listOf({ document, path }: Place): Place {
-  return { document, path: path.replace(/\[.*/, '') };
 }
 
 function writtenOn(node: NodeEvidence): readonly Written[] {
   const lacked = driftOn(node).filter(({ change }) => change !== 'removed');
   return (node.wanted.settings ?? [])
-    .filter(
-      (setting) => !lacked.some((one) => one.document === setting.document && isWithinPath(setting.path, one.path)),
-    )
+    .filter((setting) => !lacked.some((one) => one.document === setting.document && isWithinSetting(setting, one)))
     .map((setting) => ({ ...setting, node: node.name }));
 }
 

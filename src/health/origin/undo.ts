@@ -6,15 +6,17 @@ import { isKubernetesImage, replacesCni } from '../../observe/machine-config/kub
 import type { ApplyFlags, CureRequest, Evidence, PlannedCure } from '../evidence.ts';
 import { conditional, cure, inspect, type RemedyCommand } from '../remedy.ts';
 import { isUp } from '../search.ts';
-import { settingName, type Place } from './match.ts';
+import { settingName } from './match.ts';
 import { driftOn, needsPrune, type Drift } from './trace.ts';
-import { SECRET } from '../../observe/machine-config/redact.ts';
+import { SECRET } from '../../talos/settings/shown.ts';
+import { type SettingName, isWholeDocument, isLegacyField, keysOfSetting } from '../../talos/settings/setting.ts';
+import { MANIFESTS } from '../../talos/settings/rows/manifests.ts';
 
 export interface Work {
   /** The differences that the run undoes. */
   readonly drifted: readonly Drift[];
   /** The settings that the user edits in the file first. One without `where` is added. */
-  readonly edited: readonly (Place & { readonly node: string; readonly where?: string })[];
+  readonly edited: readonly (SettingName & { readonly node: string; readonly where?: string })[];
 }
 
 export interface Undo {
@@ -34,13 +36,13 @@ export function cureKey({ settings }: CureRequest): string {
 
 /** False for a difference that a run refuses, or leaves to an install, an upgrade or the steps of a volume. */
 export function canUndo(difference: Drift): boolean {
-  const { effect, change, path } = difference;
-  if (effect?.kind === 'volumes') return change === 'removed' && path === '';
+  const { effect, change } = difference;
+  if (effect?.kind === 'volumes') return change === 'removed' && isWholeDocument(difference);
   if (effect?.kind === 'kubernetes')
     return (
       !replacesCni(difference) &&
       !isKubernetesImage(difference) &&
-      (path !== '' || difference.document.includes('ManifestConfig'))
+      (!isWholeDocument(difference) || MANIFESTS.has(difference))
     );
   return !['never', 'reset', 'installer', 'unknown'].includes(effect?.kind ?? '');
 }
@@ -108,9 +110,9 @@ function firstFlags({ drifted, edited }: Work, evidence: Evidence): ApplyFlags {
 
 /** A run changes a component's image only as an upgrade, which waits for a healthy cluster. So a wrong image is patched back. */
 export function patchBack(difference: Drift): RemedyCommand | undefined {
-  const { node, document, path, to } = difference;
+  const { node, document, to } = difference;
   if (!isKubernetesImage(difference) || to === undefined || to === SECRET) return undefined;
-  const head = document === 'v1alpha1' ? {} : { apiVersion: 'v1alpha1', kind: document };
+  const head = isLegacyField(difference) ? {} : { apiVersion: 'v1alpha1', kind: document };
   return cure(
     'ichor talosctl',
     node,
@@ -118,7 +120,7 @@ export function patchBack(difference: Drift): RemedyCommand | undefined {
     'patch',
     'machineconfig',
     '--patch',
-    JSON.stringify({ ...head, ...nested(path.split('.'), to) }),
+    JSON.stringify({ ...head, ...nested(keysOfSetting(difference), to) }),
   );
 }
 

@@ -1,5 +1,12 @@
-/** The settings of the machine config that several rules share, each as a field of `v1alpha1` and as a document of later Talos versions. */
+/** The settings that several rules suspect, as the spellings that the table of settings has for them. */
 import type { SettingPattern } from '../rule.ts';
+import * as controlPlane from '../../talos/settings/rows/control-plane.ts';
+import * as host from '../../talos/settings/rows/host.ts';
+import * as kubelet from '../../talos/settings/rows/kubelet.ts';
+import * as manifests from '../../talos/settings/rows/manifests.ts';
+import * as network from '../../talos/settings/rows/network.ts';
+import * as registries from '../../talos/settings/rows/registries.ts';
+import { anyOf, fieldsBelow } from '../../talos/settings/setting.ts';
 
 type Paths = readonly string[];
 
@@ -8,61 +15,39 @@ export function ifQuoted(...paths: Paths): readonly SettingPattern[] {
 }
 
 export function sysctls(...names: Paths): Paths {
-  return names.flatMap((name) => [`machine.sysctls.${name}`, `SysctlConfig.params.${name}`]);
+  return host.sysctls(...names).spellings;
 }
 
 export function kubeletArgs(...names: Paths): Paths {
-  return names.flatMap((name) => [`machine.kubelet.extraArgs.${name}`, `KubeletConfig.extraArgs.${name}`]);
+  return kubelet.kubeletArguments(...names).spellings;
 }
 
 export function kubeletConfig(...names: Paths): Paths {
-  return names.flatMap((name) => [`machine.kubelet.extraConfig.${name}`, `KubeletConfig.config.${name}`]);
+  return kubelet.kubeletFields(...names).spellings;
 }
 
 export function apiServerArgs(...names: Paths): Paths {
-  return names.flatMap((name) => [`cluster.apiServer.extraArgs.${name}`, `KubeAPIServerConfig.extraArgs.${name}`]);
+  return controlPlane.apiServerArguments(...names).spellings;
 }
 
 export function linkSettings(key: string): Paths {
-  const kinds = ['LinkConfig', 'BondConfig', 'BridgeConfig', 'VLANConfig'];
-  return ['machine.network.interfaces', 'machine.network.interfaces.vlans', ...kinds].map((path) => `${path}.${key}`);
+  return fieldsBelow(network.LINKS, key).spellings;
 }
 
 export function taintSettings(keys: Paths): readonly SettingPattern[] {
-  return [
-    ...keys.flatMap((key) => [`machine.nodeTaints.${key}`, `KubeNodeConfig.taints.${key}`]),
-    ...ifQuoted(...kubeletConfig('registerWithTaints')),
-  ];
+  return [...fieldsBelow(kubelet.NODE_TAINTS, ...keys).spellings, ...ifQuoted(...kubeletConfig('registerWithTaints'))];
 }
 
-export const KUBELET_OPTIONS: Paths = [
-  'machine.kubelet.extraArgs',
-  'machine.kubelet.extraConfig',
-  'KubeletConfig.extraArgs',
-  'KubeletConfig.config',
-];
+export const KUBELET_OPTIONS: Paths = anyOf(kubelet.KUBELET_ARGUMENTS, kubelet.KUBELET_CONFIG).spellings;
 export const KUBELET: Paths = [
   ...KUBELET_OPTIONS,
-  'machine.kubelet.extraMounts',
-  'machine.kubelet.credentialProviderConfig',
-  'KubeCredentialProviderConfig',
+  ...anyOf(kubelet.KUBELET_MOUNTS, kubelet.CREDENTIAL_PROVIDERS).spellings,
 ];
-export const NODE_IP: Paths = ['machine.kubelet.nodeIP', 'KubeNodeConfig.nodeIP'];
+export const NODE_IP: Paths = kubelet.NODE_IP.spellings;
 
-export const API_SERVER: Paths = [
-  'cluster.apiServer',
-  'KubeAPIServerConfig',
-  'KubeAdmissionControlConfig',
-  'KubeAuditPolicyConfig',
-  'KubeAuthenticationConfig',
-  'KubeAuthorizerConfig',
-];
-export const CONTROLLER_MANAGER: Paths = [
-  'cluster.controllerManager',
-  'machine.controlPlane.controllerManager',
-  'KubeControllerManagerConfig',
-];
-export const SCHEDULER: Paths = ['cluster.scheduler', 'machine.controlPlane.scheduler', 'KubeSchedulerConfig'];
+export const API_SERVER: Paths = controlPlane.API_SERVER.spellings;
+export const CONTROLLER_MANAGER: Paths = controlPlane.CONTROLLER_MANAGER.spellings;
+export const SCHEDULER: Paths = controlPlane.SCHEDULER.spellings;
 
 /** The settings of the static pods that these messages name. */
 export function staticPodSettings(messages: Paths): Paths {
@@ -72,33 +57,28 @@ export function staticPodSettings(messages: Paths): Paths {
   );
 }
 
-/** Ichor compares etcd's settings as fields, whichever form the node has. */
-export const ETCD_ARGS: Paths = ['cluster.etcd.extraArgs'];
-export const ETCD_QUOTA: Paths = ['cluster.etcd.extraArgs.quota-backend-bytes'];
-export const ETCD_SUBNETS: Paths = ['cluster.etcd.advertisedSubnets', 'cluster.etcd.listenSubnets'];
+export const ETCD_ARGS: Paths = controlPlane.ETCD_ARGUMENTS.spellings;
+export const ETCD_QUOTA: Paths = fieldsBelow(controlPlane.ETCD_ARGUMENTS, 'quota-backend-bytes').spellings;
+export const ETCD_SUBNETS: Paths = controlPlane.ETCD_SUBNETS.spellings;
 
-export const FIREWALL: Paths = ['NetworkRuleConfig', 'NetworkDefaultActionConfig'];
-export const NAME_SERVERS: Paths = ['machine.network.nameservers', 'ResolverConfig.nameservers'];
-export const HOST_DNS: Paths = ['machine.features.hostDNS', 'ResolverConfig.hostDNS'];
-export const TIME: Paths = ['machine.time', 'TimeSyncConfig'];
-export const VIP: Paths = ['machine.network.interfaces.vip', 'Layer2VIPConfig'];
-export const KUBESPAN: Paths = ['machine.network.kubespan', 'KubeSpanConfig'];
-export const KERNEL_MODULES: Paths = ['machine.kernel.modules', 'KernelModuleConfig'];
+export const FIREWALL: Paths = network.FIREWALL.spellings;
+export const NAME_SERVERS: Paths = network.NAME_SERVERS.spellings;
+export const HOST_DNS: Paths = network.HOST_DNS.spellings;
+export const VIP: Paths = network.VIP.spellings;
+export const KUBESPAN: Paths = network.KUBESPAN.spellings;
+export const HOST_ENTRIES: Paths = network.HOST_ENTRIES.spellings;
 
-export const MIRRORS: Paths = ['machine.registries.mirrors', 'RegistryMirrorConfig'];
-export const HOST_ENTRIES: Paths = ['machine.network.extraHostEntries', 'StaticHostConfig'];
+export const TIME: Paths = host.TIME.spellings;
+export const KERNEL_MODULES: Paths = host.KERNEL_MODULES.spellings;
+export const MIRRORS: Paths = registries.MIRRORS.spellings;
+
 export const IMAGES: readonly SettingPattern[] = ifQuoted(
-  ...['machine.kubelet', 'KubeletConfig', 'cluster.etcd'].map((part) => `${part}.image`),
-  ...['apiServer', 'controllerManager', 'scheduler', 'proxy', 'coreDNS'].map((part) => `cluster.${part}.image`),
-  ...['APIServer', 'ControllerManager', 'Scheduler', 'Proxy', 'CoreDNS'].map((part) => `Kube${part}Config.image`),
+  ...anyOf(kubelet.KUBELET_IMAGE, controlPlane.CONTROL_PLANE_IMAGES).spellings,
+  ...fieldsBelow(anyOf(controlPlane.ETCD, manifests.KUBE_PROXY, manifests.CORE_DNS), 'image').spellings,
 );
 
-export const INLINE_MANIFESTS: Paths = ['cluster.inlineManifests', 'KubeInlineManifestConfig'];
-export const EXTRA_MANIFESTS: Paths = [
-  'cluster.extraManifests',
-  'cluster.extraManifestHeaders',
-  'KubeExternalManifestConfig',
-];
+export const INLINE_MANIFESTS: Paths = manifests.INLINE_MANIFESTS.spellings;
+export const EXTRA_MANIFESTS: Paths = manifests.EXTRA_MANIFESTS.spellings;
 
 /** The kinds of objects that decide how a pod runs. */
 export const POD_OBJECTS: Paths = ['Deployment', 'DaemonSet', 'StatefulSet', 'ConfigMap'];

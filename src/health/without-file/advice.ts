@@ -6,6 +6,8 @@ import { questionOf, type Trace, type Written } from '../origin/trace.ts';
 import { listed } from '../origin/undo.ts';
 import { conditional, type RemedyCommand } from '../remedy.ts';
 import type { Problem } from '../rule.ts';
+import { nameOfDocument, listOfEntry } from '../../talos/settings/setting.ts';
+import { SETTING_BEHIND_KEY } from '../../talos/settings/file-keys.ts';
 
 type Parts = readonly (string | RemedyCommand)[];
 
@@ -23,21 +25,6 @@ const ALSO_EDITS: ReadonlySet<string> = new Set([
   'setting-not-in-effect',
   'talos-controller-fails',
   'two-proxies',
-]);
-
-/** The keys of the cluster file that remedies name, and the settings of a machine config that they stand for. */
-const SETTING_OF_KEY: ReadonlyMap<string, string> = new Map([
-  ['network.nameservers', '`machine.network.nameservers` or ResolverConfig'],
-  ['network.timeservers', '`machine.time.servers` or TimeSyncConfig'],
-  ['network.gateway', "the default route's `gateway`"],
-  ['network.vip', 'the VIP'],
-  ['network.pods', '`podSubnets`'],
-  ['network.services', '`serviceSubnets`'],
-  ['network.subnet', "the kubelet's `nodeIP.validSubnets` and etcd's `advertisedSubnets`"],
-  ['scheduling: true', '`cluster.allowSchedulingOnControlPlanes: true`'],
-  ['kubeProxy: false', 'kube-proxy disabled'],
-  ['mac', 'its hardware address'],
-  ['disk', '`diskSelector`'],
 ]);
 
 /** What leads from the edit to the run that applies it. */
@@ -81,7 +68,7 @@ function inWordsOfConfig(text: string): string {
       'It needs your consent to reboot each control plane.',
       'Each control plane must then reboot, one at a time.',
     )
-    .replaceAll(/`([^`]+)`/g, (whole, key: string) => SETTING_OF_KEY.get(key) ?? whole)
+    .replaceAll(/`([^`]+)`/g, (whole, key: string) => SETTING_BEHIND_KEY.get(key) ?? whole)
     .replaceAll(
       /\b(in|of|from|to|If) (?:the (?:cluster )?file|the patches|a patch)(?! system)\b/g,
       '$1 the machine config',
@@ -91,7 +78,7 @@ function inWordsOfConfig(text: string): string {
 /** Nodes with the same settings share a clause. The entries of a list count as one setting, and so does a named document. */
 function settingsText(written: readonly Written[]): string {
   const nameOf = (one: Written): string =>
-    `\`${one.document.includes('/') && one.value === undefined ? one.document : settingName(one).replace(/\[\d+\]$/, '')}\``;
+    `\`${nameOfDocument(one) !== undefined && one.value === undefined ? one.document : settingName(listOfEntry(one))}\``;
   const ofNodes = [...groupBy(written, ({ node }) => node)].map(([node, own]) => ({
     node,
     names: listed(own.map(nameOf)),

@@ -3,6 +3,7 @@ import { isRecord, optional } from '../../base/record.ts';
 import { parseSize } from '../../spec/size.ts';
 import { configValues } from '../../talos/config-values.ts';
 import { isVolumeOf, kindOfDocument, VOLUME_KINDS, volumeNameOf } from '../../talos/volume-ids.ts';
+import { parseDocument } from '../../talos/settings/setting.ts';
 
 export interface DeclaredVolume {
   /** Volume id, which is the partition label: `u-data`, `EPHEMERAL`. */
@@ -32,7 +33,7 @@ export function hasFixedSize({ type, grow, minSizeBytes, maxSizeBytes }: Declare
 
 /** True for documents such as `UserVolumeConfig/data` and `VolumeConfig/EPHEMERAL`, which Talos accepts at any time without a reboot. */
 export function isVolumeDocument(document: string): boolean {
-  return kindOfDocument(document.split('/')[0]) !== undefined;
+  return kindOfDocument(parseDocument(document).kind) !== undefined;
 }
 
 /** Returns volumes in document order. EPHEMERAL is the only system volume included, because the others have no size limits to check. */
@@ -99,7 +100,7 @@ function textAt(tree: Tree, key: string): string | undefined {
 
 /** The id of the volume that a document declares: `u-data` for `UserVolumeConfig/data`. Undefined for other documents. */
 export function volumeIdOf(document: string): string | undefined {
-  const [written, name] = document.split('/');
+  const { kind: written, name } = parseDocument(document);
   const kind = kindOfDocument(written);
   return kind === undefined || name === undefined ? undefined : `${VOLUME_KINDS[kind].prefix}${name}`;
 }

@@ -4,6 +4,7 @@ import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { Draft } from '../core/step/draft.ts';
+import { KUBE_PROXY_DISABLED, KUBE_PROXY_ENABLED } from '../../talos/settings/rows/manifests.ts';
 
 /** Why the CNI is not changed in this round; undefined when it may be. */
 export function cniDelayFinding({ input: { cluster, observation } }: Draft): Finding | undefined {
@@ -16,8 +17,8 @@ export function cniDelayFinding({ input: { cluster, observation } }: Draft): Fin
   };
 }
 
-function switchesProxyOn({ document, path, from }: ConfigDifference): boolean {
-  return document === 'v1alpha1'
-    ? path === 'cluster.proxy.disabled' && from === 'true'
-    : document === 'KubeProxyConfig' && path === 'enabled' && from === 'false';
+function switchesProxyOn(difference: ConfigDifference): boolean {
+  const { from } = difference;
+
+  return KUBE_PROXY_DISABLED.is(difference) ? from === 'true' : KUBE_PROXY_ENABLED.is(difference) && from === 'false';
 }

@@ -2,12 +2,12 @@
 import { groupBy } from '../../base/node-names.ts';
 import { LOGIN_FLAGS, type TailscaleEdit } from '../../catalog/features/tailscale-edits.ts';
 import { valueOf } from '../../observe/facts/observation.ts';
-import { TAILSCALE_DOCUMENT } from '../../observe/machine-config/tailscale-state.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { nodesText } from '../core/plan/pending-text.ts';
 import type { Draft } from '../core/step/draft.ts';
 import { isPlannedChange } from '../core/step/step-kind.ts';
+import { TAILSCALE_SERVICE } from '../../talos/settings/rows/host.ts';
 
 const KEY_OF_FLAG: Readonly<Record<string, string>> = {
   '--login-server': 'loginServer',
@@ -19,7 +19,7 @@ export function tailscaleFindings(draft: Draft): readonly Finding[] {
   const { cluster, observation } = draft.input;
   const edits = observation.nodes.flatMap(({ node, facts }) => {
     const { tailscale: edit, differences = [] } = valueOf(facts.config) ?? {};
-    const isSent = differences.some((one) => one.document === TAILSCALE_DOCUMENT && isPlannedChange(draft, node, one));
+    const isSent = differences.some((one) => TAILSCALE_SERVICE.has(one) && isPlannedChange(draft, node, one));
     const isFeature = cluster.features.some(({ name, nodes }) => name === 'tailscale' && nodes.includes(node));
     return edit !== undefined && isSent ? { node, edit, isFeature } : [];
   });

@@ -14,7 +14,6 @@ import {
 import type { NodeSpec } from '../../spec/model.ts';
 import { undecidedFeatures } from '../add-ons/index.ts';
 import {
-  isHostname,
   isImageRelated,
   isRegistrationOnlyTaint,
   addsOnlyExistingKernelArgs,
@@ -32,6 +31,8 @@ import { resolveInstallDisk } from '../volumes/index.ts';
 import { waitingReason } from '../../observe/facts/waiting-reason.ts';
 import { groupBy } from '../../base/node-names.ts';
 import { patchesMention } from '../../spec/patched.ts';
+import { INSTALL_DISK } from '../../talos/settings/rows/storage.ts';
+import { HOSTNAME } from '../../talos/settings/rows/network.ts';
 
 interface LaterStages {
   /** The same run upgrades Kubernetes after this plan's steps. */
@@ -119,7 +120,7 @@ function configDifferences(
   const isOfTaints = (difference: ConfigDifference): boolean => isRegistrationOnlyTaint(node?.role, difference);
   const isInert = (difference: ConfigDifference): boolean =>
     difference.isInert === true ||
-    (isOnItsDisk && isInstallDiskChange(difference)) ||
+    (isOnItsDisk && INSTALL_DISK.has(difference)) ||
     addsOnlyExistingKernelArgs(draft, observed, difference) ||
     (hasItsTaints === true && isOfTaints(difference));
   const inert = left.filter(isInert);
@@ -234,7 +235,7 @@ function whyNotApplied(node: string, difference: ConfigDifference, blockers: Cha
         );
       return 'only a reinstall applies it: `ichor reset NODE system-disk`, then boot the machine into maintenance';
     case 'never':
-      if (isHostname(difference) && difference.from !== undefined)
+      if (HOSTNAME.is(difference) && difference.from !== undefined)
         return whyBlocked ?? renameReason(node, difference.from);
       return effect.why ?? 'it cannot change on a running node';
     case 'unknown':
@@ -293,12 +294,6 @@ function whyInert(
         ]
       : []),
   ].join('; ');
-}
-
-function isInstallDiskChange({ document, path }: ConfigDifference): boolean {
-  return document === 'v1alpha1'
-    ? /^machine\.install\.(disk|diskSelector)\b/.test(path)
-    : document === 'UnattendedInstallConfig' && path.startsWith('provisioning.diskSelector');
 }
 
 /** True if the config's install disk resolves to the node's current system disk. */

@@ -8,11 +8,14 @@ import { traitsOf } from '../core/step/step-kind.ts';
 import type { Step } from '../core/step/step.ts';
 import { isOfFile } from '../core/plan/find-pending-edits.ts';
 import { asWritten } from '../../observe/machine-config/as-written.ts';
+import { digestedForm } from '../../observe/machine-config/digested-form.ts';
+import { isWholeDocument, settingLabel } from '../../talos/settings/setting.ts';
 
 export interface FileChange {
   /** `node/NAME` or `addon/NAME` */
   readonly subject: string;
   readonly setting: string;
+  /** This value and the next two may hold a secret, so only their digests are stored. */
   readonly from: string;
   readonly to: string;
   /** What is added or removed, where `from` or `to` says only `present`. */
@@ -61,16 +64,14 @@ type NodeChange = Omit<FileChange, 'subject'>;
 
 /** A difference has no value for a whole document, so an addition and a removal match by their kind alone. */
 function settingChange(difference: ConfigDifference, written: readonly ConfigDifference[]): NodeChange {
-  const { path, place = '', change, from, to } = withContentShown(difference);
+  const { place = '', change, from, to } = withContentShown(digestedForm(difference));
   const sides = {
     added: { from: 'absent', to: 'present' },
     removed: { from: 'present', to: 'absent' },
     changed: { from: `=${from}`, to: `=${to}` },
   };
-  const title = written
-    .map((one) => `${one.document === 'v1alpha1' ? '' : one.document} ${one.path}`.trim())
-    .join(', ');
-  return { setting: place, ...sides[change], ...(path !== '' && { value: `=${from ?? to}` }), title };
+  const title = written.map((setting) => settingLabel(setting)).join(', ');
+  return { setting: place, ...sides[change], ...(!isWholeDocument(difference) && { value: `=${from ?? to}` }), title };
 }
 
 function versionChanges(node: NodeSpec, facts: NodeFacts, images: PlanInput['images']): readonly NodeChange[] {

@@ -44,6 +44,7 @@ import {
   unknownOnOneNodeFirst,
   inconsistentDefaultsFindings,
   withClusterDefaults,
+  planAnnotationCleaning,
 } from '../config/index.ts';
 import { orderDisruptions } from '../core/plan/disruption-order.ts';
 import { downgradeFindings } from '../core/plan/downgrades.ts';
@@ -149,6 +150,7 @@ const PASSES: readonly Pass[] = [
   orderingPass(volumesAroundReboots),
   orderingPass(volumesBeforeAddons),
   planAftereffects,
+  planAnnotationCleaning,
   orderingPass(sequenceDisruptions),
   orderingPass(unknownOnOneNodeFirst),
   planCniMigration,

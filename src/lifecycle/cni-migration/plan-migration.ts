@@ -23,6 +23,8 @@ import { beginMigration } from './steps/begin-migration.ts';
 import { endMigration } from './steps/end-migration.ts';
 import { rebootForCni } from './steps/reboot-for-cni.ts';
 import { disableFlannel, removeFlannel } from './steps/remove-flannel.ts';
+import { isLegacyField } from '../../talos/settings/setting.ts';
+import { CNI_FIELD, KUBE_PROXY, KUBE_PROXY_DISABLED, KUBE_PROXY_ENABLED } from '../../talos/settings/rows/manifests.ts';
 
 /** Plans the changes of the CNI setting that disturb no pod. */
 export function planCniSettings(draft: Draft): void {
@@ -134,11 +136,13 @@ function settingSketches(draft: Draft, withProxy: boolean): readonly ReturnType<
 
 /** Includes flannel's options, which Talos refuses without flannel. */
 function isCniSetting(difference: ConfigDifference): boolean {
-  return replacesCni(difference) || difference.path.startsWith('cluster.network.cni.');
+  return replacesCni(difference) || CNI_FIELD.has(difference);
 }
 
-function isProxySwitch({ document, path }: ConfigDifference): boolean {
-  return document === 'KubeProxyConfig' ? path === 'enabled' : /^cluster\.proxy(\.disabled)?$/.test(path);
+function isProxySwitch(difference: ConfigDifference): boolean {
+  const isOldSection = isLegacyField(difference) && KUBE_PROXY.is(difference);
+
+  return isOldSection || KUBE_PROXY_DISABLED.is(difference) || KUBE_PROXY_ENABLED.is(difference);
 }
 
 function rebootSteps(draft: Draft, { flannel, installer, title, reboots }: Migration): readonly Step[] {

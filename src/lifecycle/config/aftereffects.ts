@@ -49,14 +49,14 @@ export function endRestart(kind: Restart) {
 
 /** Resolves with the reason if it fails. */
 async function changeRecord(
-  { kubernetes, expireNodes }: StepTools,
+  { kubernetes, expireNodes, digest, redactRecord }: StepTools,
   { facts }: NodeObservation,
   change: (entries: readonly Aftereffect[]) => readonly Aftereffect[],
 ): Promise<string | undefined> {
   const [objects, name, bootId] = [kubernetes?.()?.objects, valueOf(facts.kubernetesNode)?.name, valueOf(facts.bootId)];
   if (objects === undefined || name === undefined || bootId === undefined) return 'its Node could not be read';
   try {
-    await updateAftereffects(objects, { name, bootId }, change, {});
+    await updateAftereffects({ objects, name, bootId, digest, redact: redactRecord }, change, {});
     expireNodes?.();
     return undefined;
   } catch (reason) {

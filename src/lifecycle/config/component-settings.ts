@@ -2,11 +2,12 @@
  * The settings of a Kubernetes component that change together with its image. The file's values are written for the file's version, and the
  * running version may refuse them.
  */
+import { basename } from 'node:path/posix';
 import { imageVersion } from '../../catalog/kubernetes-upgrade.ts';
 import { isBootStuck } from '../../observe/facts/node-state.ts';
 import { laggingComponents } from '../../observe/facts/not-in-effect.ts';
 import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
-import { isWithinPath, withContentShown, type ConfigDifference } from '../../observe/machine-config/diff.ts';
+import { withContentShown, type ConfigDifference } from '../../observe/machine-config/diff.ts';
 import { isIssuerChange } from '../../observe/facts/new-endpoint.ts';
 import {
   changesForm,
@@ -19,6 +20,8 @@ import {
 import { SYNC_MANIFESTS } from '../core/consent/consent.ts';
 import { configOf, type Draft } from '../core/step/draft.ts';
 import { isRegistrationOnlyTaint, isSendable } from './config-differences.ts';
+import { isWholeDocument, nameOfDocument, entryIndex } from '../../talos/settings/setting.ts';
+import { MACHINE_FILES, ETC_FILES } from '../../talos/settings/rows/host.ts';
 
 /** The component whose upgrade makes this change. Undefined for a change that waits for none. */
 export function upgradeAwaitedBy(
@@ -82,12 +85,9 @@ function isDown(observed: NodeObservation, component: ImageComponent): boolean {
 }
 
 /** The component that reads a file which changes or goes, if one of its own changes names that file. A new file harms nothing, so it comes first. */
-function readerOfFile(
-  { document, path, change }: ConfigDifference,
-  all: readonly ConfigDifference[],
-): ImageComponent | undefined {
-  if (!document.startsWith('EtcFileConfig/') || (change === 'added' && path === '')) return undefined;
-  const name = document.slice(document.lastIndexOf('/') + 1);
+function readerOfFile(difference: ConfigDifference, all: readonly ConfigDifference[]): ImageComponent | undefined {
+  if (!ETC_FILES.has(difference) || (difference.change === 'added' && isWholeDocument(difference))) return undefined;
+  const name = basename(nameOfDocument(difference) ?? '');
   return all.flatMap((one) => (mentions(one, name) ? (componentConfiguredBy(one, all) ?? []) : []))[0];
 }
 
@@ -103,15 +103,14 @@ function mentions(difference: ConfigDifference, name: string): boolean {
 export function missingFiles(draft: Draft, observed: NodeObservation): readonly ConfigDifference[] {
   const config = valueOf(observed.facts.config);
   const changes = (config?.differences ?? []).filter(
-    ({ document, path, change }) =>
-      document === 'v1alpha1' && change !== 'removed' && isWithinPath(path, 'machine.files'),
+    (difference) => difference.change !== 'removed' && MACHINE_FILES.has(difference),
   );
   if (config === undefined || changes.length === 0) return [];
   const components = new Set(config.differences.flatMap((one) => upgradeAwaitedBy(draft, observed, one) ?? []));
   const read = [...components].flatMap((component) => filesReadBy(configOf(draft, observed.node), component));
-  return changes.filter(({ path }) => {
-    const index = /^machine\.files\[(\d+)\]/.exec(path)?.[1];
-    return index === undefined ? read.length > 0 : read.includes(Number(index));
+  return changes.filter((difference) => {
+    const index = entryIndex(difference);
+    return index === undefined ? read.length > 0 : read.includes(index);
   });
 }
 

@@ -4,16 +4,18 @@ import { shownName, withContentShown, type ConfigDifference } from '../../observ
 import type { NodeSpec } from '../../spec/model.ts';
 import { isImageRelated } from './steps/match-image.ts';
 import { acceptsConfigChanges } from '../core/step/repairs.ts';
+import { isWholeDocument } from '../../talos/settings/setting.ts';
+import { NODE_TAINTS, REGISTRATION_TAINTS } from '../../talos/settings/rows/kubelet.ts';
 
 /** Describes one config change, such as `machine.sysctls.vm.max_map_count = 262144` */
 export function changeText(difference: ConfigDifference): string {
-  const { path, change, from, to } = withContentShown(difference);
+  const { change, from, to } = withContentShown(difference);
   const name = shownName(difference);
   // Show the value of a removed list entry, since its index alone is meaningless.
   if (change === 'removed')
     return name.endsWith(']') && from !== undefined ? `without ${name} (${from})` : `without ${name}`;
   // Add "new", or the document's name would seem to continue a preceding "without".
-  return `${path === '' ? 'new ' : ''}${name}${to === undefined ? '' : ` = ${to}`}`;
+  return `${isWholeDocument(difference) ? 'new ' : ''}${name}${to === undefined ? '' : ` = ${to}`}`;
 }
 
 /** False for a difference that another step kind applies, or that has no effect on a running node. */
@@ -29,29 +31,13 @@ export function isSendable(difference: ConfigDifference, config: ConfigObservati
   return difference.change !== 'removed' || difference.mayGo === true;
 }
 
-export function isHostname({ document, path }: ConfigDifference): boolean {
-  return document === 'v1alpha1'
-    ? path === 'machine.network.hostname'
-    : document === 'HostnameConfig' && path === 'hostname';
-}
-
 /**
  * True for a taint change that a config cannot apply. A registered Node ignores taints in its kubelet's config. A worker's kubelet may not
  * change its own taints either: Kubernetes rejects the whole write, so Talos could no longer label or cordon the Node.
  */
-export function isRegistrationOnlyTaint(
-  role: NodeSpec['role'] | undefined,
-  { document, path }: ConfigDifference,
-): boolean {
-  if (['v1alpha1', 'KubeletConfig'].includes(document) && KUBELET_TAINTS.test(path)) return true;
-  if (role === 'controlplane') return false;
-  return document === 'v1alpha1'
-    ? /^machine\.nodeTaints\b/.test(path)
-    : document === 'KubeNodeConfig' && /^taints\b/.test(path);
+export function isRegistrationOnlyTaint(role: NodeSpec['role'] | undefined, difference: ConfigDifference): boolean {
+  return REGISTRATION_TAINTS.has(difference) || (role !== 'controlplane' && NODE_TAINTS.has(difference));
 }
-
-const KUBELET_TAINTS =
-  /^(machine\.kubelet\.)?((extraConfig|config)\.registerWithTaints|extraArgs\.register-with-taints)\b/;
 
 export function networkChanges(observed: NodeObservation): readonly ConfigDifference[] {
   const config = valueOf(observed.facts.config);

@@ -7,11 +7,11 @@ import { valueOf, type NodeObservation, type Observation } from '../../observe/f
 import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
-import { restartsWithoutOutage } from '../../talos/change-effects.ts';
 import type { Draft, PlanInput } from '../core/step/draft.ts';
 import { traitsOf } from '../core/step/step-kind.ts';
 import { isSendable } from './config-differences.ts';
 import { isInstallerSetting } from './installer-settings.ts';
+import { restartsWithoutOutage } from '../../talos/settings/table.ts';
 
 /** The dead nodes that this run goes on without. Empty unless `--node` leaves out all of them, and the rest of the cluster is ready. */
 export function deadNodesLeftOut({ cluster, observation, selected }: PlanInput): readonly string[] {

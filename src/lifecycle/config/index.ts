@@ -10,6 +10,7 @@ import { serviceReady } from './steps/service-ready.ts';
 import { syncManifests } from './steps/sync-manifests.ts';
 import { unstageConfig } from './steps/unstage-config.ts';
 import { writeNode } from './steps/write-node.ts';
+import { cleanAnnotation } from './steps/clean-aftereffects.ts';
 
 export { recordAftereffects } from './aftereffects.ts';
 export { planAftereffects } from './plan-aftereffects.ts';
@@ -20,7 +21,7 @@ export {
   inconsistentDefaultsFindings,
   withClusterDefaults,
 } from './cluster-defaults.ts';
-export { changeText, isSendable, isHostname, isRegistrationOnlyTaint, networkChanges } from './config-differences.ts';
+export { changeText, isSendable, isRegistrationOnlyTaint, networkChanges } from './config-differences.ts';
 export { missingFiles, settingsWithImage, upgradeAwaitedBy } from './component-settings.ts';
 export { deleteKubeVipPod } from './end-kube-vip.ts';
 export { kubeVipDelayFinding } from './held-vip.ts';
@@ -44,7 +45,7 @@ export {
   type ChangeStep,
 } from './steps/change-config.ts';
 export { reservationObstacles } from './kubelet-reservations.ts';
-export { isImageRelated, neededName, neededNames, needText, planImageMatches } from './steps/match-image.ts';
+export { isImageRelated, neededNames, needText, planImageMatches } from './steps/match-image.ts';
 export {
   admit,
   changesWithReboot,
@@ -60,12 +61,14 @@ export {
 export { planManifestRestore } from './steps/restore-manifests.ts';
 export { removedFeatureOf, requestManifestSyncConsent, syncManifests } from './steps/sync-manifests.ts';
 export { foreignStagingFindings, planUnstaging } from './steps/unstage-config.ts';
+export { planAnnotationCleaning } from './steps/clean-aftereffects.ts';
 export { planNodeWrites } from './steps/write-node.ts';
 export { consentedUnknownChanges, unknownChangeConsent } from './unknown-changes.ts';
 export { unknownOnOneNodeFirst } from './unknown-first.ts';
 
 export const CONFIG_STEPS: readonly StepDefinition[] = [
   changeConfig,
+  cleanAnnotation,
   matchImage,
   rebootForConfig,
   restartDns,

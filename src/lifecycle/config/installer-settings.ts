@@ -6,11 +6,10 @@ import { valueOf, type NodeObservation } from '../../observe/facts/observation.t
 import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
 import { acceptsConfigChanges } from '../core/step/repairs.ts';
 import { isSendable } from './config-differences.ts';
+import { INSTALLER_BOOT_SETTINGS } from '../../talos/settings/rows/storage.ts';
 
-export function isInstallerSetting({ document, path }: ConfigDifference): boolean {
-  return (
-    document === 'v1alpha1' && /^machine\.install\.(extraKernelArgs|legacyBIOSSupport|grubUseUKICmdline)\b/.test(path)
-  );
+export function isInstallerSetting(difference: ConfigDifference): boolean {
+  return INSTALLER_BOOT_SETTINGS.has(difference);
 }
 
 /** Differences between the file and the running config that the node's next installer must find. */

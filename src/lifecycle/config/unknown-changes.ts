@@ -5,10 +5,11 @@ import type { Consent } from '../core/consent/consent.ts';
 import { isSendable } from './config-differences.ts';
 import { requestConsent, type Draft } from '../core/step/draft.ts';
 import { acceptsConfigChanges } from '../core/step/repairs.ts';
+import { sectionOfSetting } from '../../talos/settings/setting.ts';
 
 /** One consent covers a document kind, or a field of the `v1alpha1` document, on all nodes. */
-export function unknownChangeConsent({ document, path }: ConfigDifference): Consent {
-  const subject = document === 'v1alpha1' ? path.split(/[.[]/, 2).join('.') : document.replace(/\/.*/s, '');
+export function unknownChangeConsent(difference: ConfigDifference): Consent {
+  const subject = sectionOfSetting(difference);
   const loss = `Ichor does not know what ${subject} does on a running node: one node at a time tries it, and reverts it unless it stays healthy`;
   return { action: 'send', subject, loss, need: 'optional' };
 }

@@ -11,6 +11,8 @@ import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { NodeSpec } from '../../spec/model.ts';
 import type { PlanInput } from '../core/step/draft.ts';
+import { keysOfSetting } from '../../talos/settings/setting.ts';
+import { KUBELET_DOCUMENT } from '../../talos/settings/rows/kubelet.ts';
 
 interface UpgradingComponent {
   readonly node: NodeSpec;
@@ -28,8 +30,8 @@ export function leavingArguments(
   const names = (flags === undefined ? [] : removedSettings(flags, version)).flatMap((one) => one.names);
   const isChanged = (name: string): boolean =>
     settings.some(
-      ({ document, path, change }) =>
-        (change !== 'added' && path.split(/[.[]/).includes(name)) || (document === 'KubeletConfig' && path === ''),
+      (setting) =>
+        (setting.change !== 'added' && keysOfSetting(setting).includes(name)) || KUBELET_DOCUMENT.is(setting),
     );
   return [...new Set(names)].filter(isChanged);
 }

@@ -16,6 +16,8 @@ import { controlPlanes, wantedIp, type Cluster, type NodeSpec } from '../../spec
 import { confirmText, offlineMoveToken, type ConsentToken } from '../core/consent/consent.ts';
 import { findingAboutNode } from '../core/step/node-finding.ts';
 import { movesOffline } from './offline-move.ts';
+import { nameOfDocument } from '../../talos/settings/setting.ts';
+import { VIP_DOCUMENT, VIP_ADDRESS } from '../../talos/settings/rows/network.ts';
 
 export function renumberingFindings(
   cluster: Cluster,
@@ -108,8 +110,10 @@ function missingReboots(
   return nodes.flatMap(({ node, facts }) => {
     const isMoving = moves.some((move) => move.node.name === node);
     const needsReboot = valueOf(facts.config)?.differences.some(
-      ({ effect, change, mayGo, path }) =>
-        effect?.kind === 'reboot' && (change !== 'removed' || mayGo === true) && !(isMoving && SUBNETS.test(path)),
+      (one) =>
+        one.effect?.kind === 'reboot' &&
+        (one.change !== 'removed' || one.mayGo === true) &&
+        !(isMoving && SUBNETS.has(one)),
     );
     return needsReboot === true && !confirmed.has(`reboot:${node}`) ? [`reboot:${node}` as const] : [];
   });
@@ -219,16 +223,10 @@ function externalChanges(cluster: Cluster, { nodes }: Observation, moves: readon
   ];
 }
 
-function findDifference(differences: readonly ConfigDifference[], path: RegExp): ConfigDifference | undefined {
-  return differences.find((difference) => path.test(difference.path));
-}
-
 /** Finds the VIP in the running config: an interface field up to Talos 1.11, and later a document named after the address. */
 function runningVip(differences: readonly ConfigDifference[]): string | undefined {
-  const field = findDifference(differences, /\bvip\.ip$/);
-  const [, name] =
-    differences
-      .find(({ document, change }) => document.startsWith('Layer2VIPConfig/') && change === 'removed')
-      ?.document.split('/') ?? [];
+  const field = differences.find(VIP_ADDRESS.is);
+  const removed = differences.find((one) => VIP_DOCUMENT.has(one) && one.change === 'removed');
+  const name = removed && nameOfDocument(removed);
   return field?.from ?? name;
 }

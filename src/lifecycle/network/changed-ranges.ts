@@ -5,6 +5,8 @@ import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { controlPlanes, type Cluster } from '../../spec/model.ts';
 import { findingAboutNode } from '../core/step/node-finding.ts';
+import { keysOfSetting } from '../../talos/settings/setting.ts';
+import { POD_SUBNETS, SERVICE_SUBNETS, DNS_DOMAIN } from '../../talos/settings/rows/control-plane.ts';
 
 export function rangeFindings(cluster: Cluster, observation: Observation): readonly Finding[] {
   if (observation.kubernetes.kind === 'unread') return [];
@@ -20,15 +22,12 @@ export function rangeFindings(cluster: Cluster, observation: Observation): reado
     .map((node) =>
       findingAboutNode(node, {
         ...byRule('ranges-differ'),
-        message: `${node.name} would join with ${change.path.replace(/^cluster\.network\.|\[\d+\]$/g, '')} settings that differ from the cluster's`,
+        message: `${node.name} would join with ${keysOfSetting(change).at(-1)} settings that differ from the cluster's`,
         hint: 'Set the values of the running cluster in `network`: the plan shows them.',
       }),
     );
 }
 
-function changesSubnetsOrDomain({ document, path }: ConfigDifference): boolean {
-  const prefix = document === 'v1alpha1' ? 'cluster.network.' : document === 'KubeNetworkConfig' ? '' : undefined;
-  return (
-    prefix !== undefined && ['podSubnets', 'serviceSubnets', 'dnsDomain'].some((key) => path.startsWith(prefix + key))
-  );
+function changesSubnetsOrDomain(difference: ConfigDifference): boolean {
+  return [POD_SUBNETS, SERVICE_SUBNETS, DNS_DOMAIN].some((setting) => setting.has(difference));
 }

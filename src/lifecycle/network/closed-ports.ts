@@ -9,10 +9,11 @@ import { closedPortFindings, closedPorts, type ClosedPort } from '../../spec/lin
 import { withConfigs } from '../../spec/lint/registry.ts';
 import { portId } from '../../spec/lint/required-ports.ts';
 import type { NodeSpec } from '../../spec/model.ts';
-import { isFirewallDocument, type EffectiveFirewall } from '../../talos/effective/firewall.ts';
+import type { EffectiveFirewall } from '../../talos/effective/firewall.ts';
 import type { Draft } from '../core/step/draft.ts';
 import { sends, traitsOf } from '../core/step/step-kind.ts';
 import type { Step } from '../core/step/step.ts';
+import { FIREWALL } from '../../talos/settings/rows/network.ts';
 
 /** A node's firewall before and after the plan. Undefined stands for the file's. */
 interface FirewallChange {
@@ -60,7 +61,7 @@ function firewallChange({ input, steps: all }: Draft, node: NodeSpec): FirewallC
   const { firewall: before } = config;
   const wanted = before && configOf(input.cluster, node)?.firewall;
   if (before === undefined || wanted === undefined) return { node, isRunning: true, steps: [] };
-  const differences = config.differences.filter(({ document }) => isFirewallDocument(document));
+  const differences = config.differences.filter(FIREWALL.has);
   const steps = own.filter((step) => differences.some((one) => sends(step, one)));
   // What the plan does not send stays as it runs, such as a rule that was added by hand.
   const kept = new Set(differences.filter((one) => !steps.some((step) => sends(step, one))).map((one) => one.document));

@@ -10,6 +10,8 @@ import type { EffectiveFirewall, FirewallRule } from '../../talos/effective/fire
 import { networkChanges } from '../config/index.ts';
 import type { Draft } from '../core/step/draft.ts';
 import { hasFailingEtcd } from '../core/step/repairs.ts';
+import { nameOfDocument } from '../../talos/settings/setting.ts';
+import { FIREWALL_RULES } from '../../talos/settings/rows/network.ts';
 
 const PEER_PORT = 2380;
 
@@ -22,7 +24,7 @@ export function etcdOpenings({ input }: Draft, node: NodeSpec, seen: NodeObserva
   if (wanted === undefined || !input.observation.nodes.some(hasFailingEtcd)) return [];
   const sendable = networkChanges(seen);
   return rulesOpeningEtcd(config.firewall, wanted).flatMap((name) => {
-    const own = config.differences.filter(({ document }) => document === `NetworkRuleConfig/${name}`);
+    const own = config.differences.filter((one) => FIREWALL_RULES.has(one) && nameOfDocument(one) === name);
     return own.every((one) => sendable.includes(one)) ? own : [];
   });
 }

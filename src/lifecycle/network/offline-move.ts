@@ -162,7 +162,7 @@ function changesForBoot({ role }: NodeSpec, { facts }: NodeObservation): ConfigC
       (one) =>
         isSendable(one, config) &&
         !isRegistrationOnlyTaint(role, one) &&
-        (['network', 'live', 'restart'].includes(one.effect?.kind ?? '') || SUBNETS.test(one.path)),
+        (['network', 'live', 'restart'].includes(one.effect?.kind ?? '') || SUBNETS.has(one)),
     ) ?? [];
   return { changes: differences.map(changeText), places: differences.flatMap(({ place }) => place ?? []) };
 }

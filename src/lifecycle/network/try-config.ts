@@ -22,7 +22,7 @@ import { missingAddressesAndRoutes } from './network-in-effect.ts';
 import { TRY_MS, tryConfig } from '../core/step/send-config.ts';
 import { withGatewaysPreferred } from './shadowed-gateway.ts';
 import type { ActionOutcome, StepContext } from '../core/step/step-context.ts';
-import { isFirewallDocument } from '../../talos/effective/firewall.ts';
+import { FIREWALL } from '../../talos/settings/rows/network.ts';
 
 interface Keeping {
   /** The Kubernetes Node name. Without it, nothing that needs Kubernetes is tested. */
@@ -154,7 +154,7 @@ async function lostReservation(
 }
 
 function changesFirewall({ active, persistent }: ActiveAndStoredConfigs): boolean {
-  return settingDifferences(persistent?.text ?? '', active.text).some(({ document }) => isFirewallDocument(document));
+  return settingDifferences(persistent?.text ?? '', active.text).some(FIREWALL.has);
 }
 
 /** Ends the trial of a firewall that cuts off another node, since waiting would only prolong that. */

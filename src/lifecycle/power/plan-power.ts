@@ -10,7 +10,7 @@ import { isTarget, type Target } from '../../observe/inventory/inventory.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { controlPlanes, type Cluster } from '../../spec/model.ts';
-import { isHostname, planUnstaging } from '../config/index.ts';
+import { planUnstaging } from '../config/index.ts';
 import { confirmText } from '../core/consent/consent.ts';
 import { planOf } from '../core/plan/finish-plan.ts';
 import type { Plan } from '../core/plan/plan.ts';
@@ -39,6 +39,7 @@ import { rolloutGroupsOf, nodesInRolloutOrder } from '../../observe/facts/node-t
 import { afterLeftovers, planLeftovers } from '../core/precautions/leftovers.ts';
 import { orderDisruptions } from '../core/plan/disruption-order.ts';
 import { optional } from '../../base/record.ts';
+import { HOSTNAME } from '../../talos/settings/rows/network.ts';
 
 export function planBoot(draft: Draft, name: string, args: { readonly drain?: false } = {}): readonly Finding[] {
   return addBoot(draft, restartNode, draft.inventory.target(name), args);
@@ -197,7 +198,7 @@ function addBoot(
 
 /** Throws if an interrupted rename has staged a new hostname. A plain reboot would leave Kubernetes with two Nodes for the machine. */
 export function refuseStagedHostname({ node, facts }: NodeObservation): void {
-  if (valueOf(facts.config)?.wantedStored?.some(isHostname) !== true) return;
+  if (valueOf(facts.config)?.wantedStored?.some(HOSTNAME.is) !== true) return;
   throw new IchorError('refused', `${node} would come back with its new name: an earlier run has begun to rename it`, {
     hint: `Nothing was changed. ${confirmText([`rename:${node}`], 'ichor apply')} finishes that, with a reboot.`,
   });

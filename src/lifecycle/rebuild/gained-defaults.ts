@@ -7,6 +7,7 @@ import { applyConfig } from '../bring-up/index.ts';
 import { nodesText } from '../core/plan/pending-text.ts';
 import type { PlanInput } from '../core/step/draft.ts';
 import type { Step } from '../core/step/step.ts';
+import { parseDocument } from '../../talos/settings/setting.ts';
 
 /** One finding for each default that a node lacks now, and gets from the steps that follow the wipes. */
 export function gainedDefaultFindings(
@@ -27,7 +28,7 @@ export function gainedDefaultFindings(
     return {
       ...byRule('rebuild-new-default'),
       message: `the rebuild turns on ${name} for ${nodesText(nodes)}, as Talos does in new clusters`,
-      hint: `To keep it off, add to \`patches\`: \`{ apiVersion: v1alpha1, kind: ${document.split('/')[0]}, ${off} }\``,
+      hint: `To keep it off, add to \`patches\`: \`{ apiVersion: v1alpha1, kind: ${parseDocument(document).kind}, ${off} }\``,
     };
   });
 }

@@ -2,10 +2,13 @@
 import { isAtLeastMinor } from '../../catalog/version.ts';
 import type { ImageDrift } from '../../images/drift.ts';
 import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
-import { isWithinPath, type ConfigDifference } from '../../observe/machine-config/diff.ts';
+import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
 import { changesWithReboot, isSendable, mayShareReboot, requestRebootConsent } from '../config/index.ts';
 import type { Draft } from '../core/step/draft.ts';
 import { acceptsConfigChanges } from '../core/step/repairs.ts';
+import { isWholeDocument } from '../../talos/settings/setting.ts';
+import { KERNEL_MODULES, MACHINE_FILES, EXTENSION_SERVICES, UDEV_RULES } from '../../talos/settings/rows/host.ts';
+import { RUNTIME_SPEC, CONTAINERD_FILES } from '../../talos/settings/rows/registries.ts';
 
 export interface BootSettings {
   /** The changes that the upgrade makes. */
@@ -58,24 +61,17 @@ function canStage({ facts }: NodeObservation): boolean {
 
 /** An extension's service waits for its document, or for a device of its modules. Talos does not finish booting until the service runs. */
 function isAwaitedAtBoot(difference: ConfigDifference): boolean {
-  const { path, change } = difference;
   // The old image needs what is removed, if the node falls back to it.
-  if (change === 'removed' && path === '') return false;
-  return isAt(difference, ['ExtensionServiceConfig', 'KernelModuleConfig'], ['machine.kernel.modules']);
+  if (difference.change === 'removed' && isWholeDocument(difference)) return false;
+
+  return EXTENSION_SERVICES.has(difference) || KERNEL_MODULES.has(difference);
 }
 
 /** The settings that may name a runtime, a program or a device of an extension. containerd does not start with a default runtime that is gone. */
 function configuresExtensions(difference: ConfigDifference): boolean {
-  return isAt(
-    difference,
-    ['CRICustomizationConfig', 'CRIBaseRuntimeSpecConfig', 'UdevRulesConfig', 'KernelModuleConfig'],
-    ['machine.files', 'machine.baseRuntimeSpecOverrides', 'machine.udev', 'machine.kernel.modules'],
+  return [MACHINE_FILES, CONTAINERD_FILES, RUNTIME_SPEC, UDEV_RULES, KERNEL_MODULES].some((setting) =>
+    setting.has(difference),
   );
-}
-
-function isAt({ document, path }: ConfigDifference, kinds: readonly string[], fields: readonly string[]): boolean {
-  const [kind = ''] = document.split('/', 1);
-  return kind === 'v1alpha1' ? fields.some((field) => isWithinPath(path, field)) : kinds.includes(kind);
 }
 
 /** A saved plan keeps its steps. One that has nothing else to send then finds its changes in effect. */

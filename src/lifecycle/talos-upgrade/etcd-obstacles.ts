@@ -14,6 +14,7 @@ import { confirmText } from '../core/consent/consent.ts';
 import { configOf, type Draft } from '../core/step/draft.ts';
 import { findingAboutNode } from '../core/step/node-finding.ts';
 import { takesRebootChanges } from './boot-settings.ts';
+import { nameOfSpelling, isWithinSetting } from '../../talos/settings/setting.ts';
 
 export const ETCD_OBSTACLE = 'etcd-argument';
 
@@ -23,8 +24,8 @@ export function etcdObstacles(draft: Draft, observed: NodeObservation, talos: st
   const [running, runs] = [valueOf(facts.configKinds)?.etcd, valueOf(facts.talos)];
   if (running === undefined || runs === undefined) return [];
   const due = changesWithReboot(observed);
-  const changed = (path: string): boolean =>
-    due.some((one) => one.document === 'v1alpha1' && `cluster.etcd.${path}.`.startsWith(`${one.path}.`));
+  const changed = (field: string): boolean =>
+    due.some((one) => isWithinSetting(nameOfSpelling(`cluster.etcd.${field}`), one));
   const wanted = effectiveConfig(configValues(configOf(draft, node)) ?? []).etcd;
   const afterChanges: EtcdSettings = {
     args: [

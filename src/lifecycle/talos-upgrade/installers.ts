@@ -15,10 +15,10 @@ import type { Finding } from '../../spec/finding.ts';
 import type { CatalogFinding } from '../../catalog/finding.ts';
 import { findingAboutNode } from '../core/step/node-finding.ts';
 import { ownArgumentsText } from '../../images/pinned-image.ts';
-import { shownArgument } from '../../observe/machine-config/redact.ts';
 import { parseInstallerImage } from '../../images/urls.ts';
 import { isInstallerImageChange } from '../../observe/machine-config/inert-differences.ts';
 import { enforcesSecureBoot } from '../../observe/facts/secure-boot.ts';
+import { shownArgument } from '../../talos/settings/shown.ts';
 
 /**
  * Plans a change of installer. If the running installer is unknown, the reboot needs its own consent, so that scripts written for earlier

@@ -17,6 +17,7 @@ import { configValues } from '../../talos/config-values.ts';
 import { documentsOf } from '../../talos/effective/documents.ts';
 import { effectiveHost } from '../../talos/effective/host.ts';
 import { findingAboutNode } from '../core/step/node-finding.ts';
+import { VOLUME_KEYS, ENCRYPTION_PROVIDER, ENCRYPTION_CIPHER } from '../../talos/settings/rows/storage.ts';
 
 export interface KeyRisk {
   readonly document: string;
@@ -27,7 +28,7 @@ export interface KeyRisk {
 export function keyRisks(observed: NodeObservation, wanted: string): readonly KeyRisk[] {
   const differences = valueOf(observed.facts.config)?.differences ?? [];
   const volumes = valueOf(observed.facts.volumes) ?? [];
-  const keys = differences.filter(({ path }) => /^encryption\.keys\[\d+\]$/.test(path));
+  const keys = differences.filter(VOLUME_KEYS.isEntry);
   const losing = new Set(keys.flatMap(({ document, change }) => (change === 'removed' ? document : [])));
   const risks = [...losing].flatMap((document): readonly KeyRisk[] => {
     const all = listField(fieldsOf(fieldsOf(parseConfig(wanted).get(document))['encryption']), 'keys');
@@ -54,7 +55,7 @@ function lostEncryption(
     .map(({ id }) => `VolumeConfig/${id}`)
     .filter((document) =>
       differences.some(
-        (one) => one.document === document && one.change === 'removed' && /^(encryption(\.provider)?)?$/.test(one.path),
+        (one) => one.document === document && one.change === 'removed' && ENCRYPTION_PROVIDER.overlaps(one),
       ),
     )
     .map((document) => ({ document, kind: 'no-keys' }));
@@ -145,10 +146,7 @@ export function formatFindings(node: NodeSpec, observed: NodeObservation): reado
   const volumes = valueOf(observed.facts.volumes) ?? [];
   return (valueOf(observed.facts.config)?.differences ?? [])
     .filter(({ change, mayGo }) => change !== 'removed' || mayGo === true)
-    .filter(
-      ({ document, path }) =>
-        /^encryption\.(cipher|keySize|blockSize)$/.test(path) && volumeOf(document, volumes)?.isEncrypted === true,
-    )
+    .filter((one) => ENCRYPTION_CIPHER.is(one) && volumeOf(one.document, volumes)?.isEncrypted === true)
     .map(({ document, path }) =>
       findingAboutNode(node, {
         ...byRule('encryption-format-stays'),

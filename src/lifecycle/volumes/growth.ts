@@ -8,6 +8,7 @@ import type { Finding } from '../../spec/finding.ts';
 import { findingAboutNode } from '../core/step/node-finding.ts';
 import { volumeNeeds, type VolumeNeed } from './volume-needs.ts';
 import type { VolumeWork } from './volume-work.ts';
+import { VOLUME_MAX_SIZE } from '../../talos/settings/rows/storage.ts';
 
 const MIB = 2 ** 20;
 
@@ -111,7 +112,7 @@ function keepsSizeFinding(
   const { sizeBytes, freeBehindBytes: free } = present ?? {};
   if (change !== undefined || volume.type !== 'partition' || sizeBytes === undefined) return undefined;
   const isEdited = valueOf(observed.facts.config)?.differences.some(
-    ({ document, path }) => document === volume.document && path === 'provisioning.maxSize',
+    (one) => one.document === volume.document && VOLUME_MAX_SIZE.is(one),
   );
   const isBelow = (volume.maxSizeBytes ?? 0n) > sizeBytes + Math.max(MIB, sizeBytes / 1000);
   const start = `${node.name}: ${volume.id} keeps its ${decimalAndBinarySize(BigInt(sizeBytes))}`;

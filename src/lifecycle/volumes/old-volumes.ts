@@ -10,6 +10,8 @@ import { findingAboutNode } from '../core/step/node-finding.ts';
 import type { Texts } from '../core/step/step.ts';
 import { volumeText, type VolumeNeed } from './volume-needs.ts';
 import type { VolumeWork } from './volume-work.ts';
+import { isWholeDocument, wholeDocument } from '../../talos/settings/setting.ts';
+import { SYSTEM_VOLUMES, VOLUME_SOURCE } from '../../talos/settings/rows/storage.ts';
 
 export interface OldVolume {
   readonly document: string;
@@ -31,16 +33,16 @@ export function oldVolumes(
 ): readonly OldVolume[] {
   const differences = valueOf(observed.facts.config)?.differences ?? [];
   const arriving = differences
-    .filter(({ path, change }) => (path === '' ? change === 'added' : /^(discovery|mount\.virtiofs)\b/.test(path)))
+    .filter((one) => (isWholeDocument(one) ? one.change === 'added' : VOLUME_SOURCE.has(one)))
     .map(({ document }) => document);
   return documents.flatMap((document): readonly OldVolume[] => {
     const present = valueOf(observed.facts.volumes)?.find(({ id }) => id === volumeIdOf(document));
     const isRemoved = differences.some(
-      (one) => one.document === document && one.path === '' && one.change === 'removed',
+      (one) => one.document === document && isWholeDocument(one) && one.change === 'removed',
     );
     if (
       present?.phase !== 'ready' ||
-      document.startsWith('VolumeConfig/') ||
+      SYSTEM_VOLUMES.is(wholeDocument(document)) ||
       !(isRemoved || arriving.includes(document))
     )
       return [];

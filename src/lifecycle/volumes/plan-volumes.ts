@@ -49,6 +49,7 @@ import {
   withoutDisk,
 } from './new-volumes.ts';
 import { freeingSteps, volumeWork, type VolumeWork } from './volume-work.ts';
+import { isWholeDocument } from '../../talos/settings/setting.ts';
 
 /** Adds the volume steps, and returns findings for anything that gets no step. */
 export function planVolumes(draft: Draft): readonly Finding[] {
@@ -182,7 +183,9 @@ function riskyDocuments(
   const { node, observed } = work;
   const notCreated = documentsOf(needs.filter(({ present }) => present?.location === undefined));
   const wanted = work.draft.input.rendered.get(node.name)?.config ?? '';
-  const keys = keyRisks(observed, wanted).filter(({ document }) => ![...withheld, ...notCreated].includes(document));
+  const keys = keyRisks(observed, wanted).filter(
+    ({ document }) => !withheld.includes(document) && !notCreated.includes(document),
+  );
   const unencrypted = unencryptedSystemVolumes(observed, wanted);
   return {
     documents: [
@@ -249,8 +252,8 @@ export function planDocuments(
   if (documents.length === 0) return;
   const { draft, node, observed } = work;
   const checks = isLast ? volumeReady.among(draft.steps).filter((step) => step.node === node.name) : [];
-  const removed = (valueOf(observed.facts.config)?.differences ?? []).flatMap(({ document, path, change }) =>
-    change === 'removed' && path === '' && documents.includes(document) ? document : [],
+  const removed = (valueOf(observed.facts.config)?.differences ?? []).flatMap((one) =>
+    one.change === 'removed' && isWholeDocument(one) && documents.includes(one.document) ? one.document : [],
   );
   const adds = newMounts(work, except(documents, removed));
   const growing = grows.filter((document) => documents.includes(document));

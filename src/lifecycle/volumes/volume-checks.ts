@@ -18,6 +18,7 @@ import { configValues } from '../../talos/config-values.ts';
 import { effectiveConfig } from '../../talos/effective/effective-config.ts';
 import { resolveInstallDisk } from './install-disk.ts';
 import { hasWrongFormat } from './used-disk.ts';
+import { nameOfDocument } from '../../talos/settings/setting.ts';
 
 export type VolumeFinding = Pick<Finding, 'severity' | 'rule' | 'message' | 'hint'>;
 
@@ -156,7 +157,7 @@ function selectorFindings(
 ): readonly VolumeFinding[] {
   const { kind, match, document } = volume;
   if (kind === 'system' || match === undefined) return [];
-  const name = document.replace(/.*\//, '');
+  const name = nameOfDocument({ document }) ?? '';
   const isWholeDisk = volume.type === 'disk';
   // A message quotes the selector as the user wrote it.
   const written = node.volumes.find((one) => one.name === name && diskExpression(one.disk) === match)?.disk;

@@ -62,10 +62,10 @@ function hasKey(text: string, names: string): boolean {
 }
 
 /** True for a Kubernetes Secret that has data. Helm charts also contain empty Secrets, which controllers fill in later. */
-function isFilledSecret(document: string): boolean {
+function isFilledSecret(manifest: string): boolean {
   return (
-    /(?:^|[{,] ?|\n *(?="))"?kind"?: ?"?Secret\b/m.test(document) &&
-    /(?:^|[\s{,])"?(?:data|stringData)"?:(?: *\r?\n +| ?\{\s*)["\w]/m.test(document)
+    /(?:^|[{,] ?|\n *(?="))"?kind"?: ?"?Secret\b/m.test(manifest) &&
+    /(?:^|[\s{,])"?(?:data|stringData)"?:(?: *\r?\n +| ?\{\s*)["\w]/m.test(manifest)
   );
 }
 

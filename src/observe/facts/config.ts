@@ -3,7 +3,7 @@ import { withKeptPlainVar } from '../machine-config/plain-var.ts';
 import { once } from '../../base/once.ts';
 import { compareVersions } from '../../catalog/version.ts';
 import type { CallOptions, ResourceCalls } from '../../talos-api/port.ts';
-import { isNameList, sameSet } from '../../spec/import/difference-reasons.ts';
+import { sameSet } from '../../spec/import/difference-reasons.ts';
 import { configDifferences, type NamedDocument } from '../../spec/import/differences.ts';
 import { isRecord, valueAt } from '../../spec/patch-facts.ts';
 import { WHOLE_DISK_MIN_BYTES } from '../../spec/node-volumes.ts';
@@ -15,18 +15,17 @@ import {
   readStoredMachineConfig,
   type ActiveAndStoredConfigs as HeldMachineConfigs,
 } from '../../talos-api/resources/machine-config.ts';
-import { effectOf, type ChangeEffect } from '../../talos/change-effects.ts';
 import { growingDocuments, isAddedGrow } from '../machine-config/added-grow.ts';
 import { certifiedNames } from '../machine-config/certified-names.ts';
 import { rebuildScopeIn, withoutRebuildMark } from '../machine-config/rebuild-mark.ts';
 import { canonicalConfig, parseConfig } from '../machine-config/canonical.ts';
 import {
   diffConfigs,
-  isWithinPath,
   settingIdsIn,
   type ConfigDifference,
   settingDifferences,
   type SettingDifference,
+  BOTH_OF_NODE,
 } from '../machine-config/diff.ts';
 import {
   changesBoot,
@@ -54,7 +53,21 @@ import { unwantedStored } from '../machine-config/unwanted-stored.ts';
 import type { WantedConfig } from '../machine-config/wanted-config.ts';
 import { optional } from '../../base/record.ts';
 import { effectiveConfig } from '../../talos/effective/effective-config.ts';
-import { isFirewallDocument } from '../../talos/effective/firewall.ts';
+import { effectOf } from '../../talos/settings/table.ts';
+import type { Origin } from '../../talos/settings/shown.ts';
+import type { ChangeEffect } from '../../talos/settings/effect.ts';
+import { isWithinSetting, isWholeDocument, keysOfSetting } from '../../talos/settings/setting.ts';
+import { INLINE_MANIFESTS } from '../../talos/settings/rows/manifests.ts';
+import {
+  INSTALL,
+  TALOS_PARTITIONS,
+  USER_VOLUMES,
+  VOLUME_MIN_SIZE,
+  VOLUME_GROWTH,
+} from '../../talos/settings/rows/storage.ts';
+import { SECRETS_ENCRYPTION } from '../../talos/settings/rows/keys.ts';
+import { FIREWALL } from '../../talos/settings/rows/network.ts';
+import { CERTIFICATE_NAMES } from '../../talos/settings/rows/control-plane.ts';
 
 export interface ConfigReading {
   /** The node's addresses with prefix lengths. Called only if etcd's subnets differ. */
@@ -69,6 +82,19 @@ export interface ConfigReading {
   readonly links?: () => Promise<readonly MachineLink[]>;
   /** A container ignores the settings for the install and for Talos' own partitions. */
   readonly isContainer?: boolean;
+  /** Gets the texts that are compared. They hold secrets. */
+  readonly onConfigs?: ((configs: HeldConfigs) => void) | undefined;
+  /** `file` if the running config was rendered from an earlier version of the cluster file. */
+  readonly origin?: Origin;
+}
+
+export interface HeldConfigs {
+  /** The config that the node runs, and any other that it has stored for its next boot. */
+  readonly held: readonly string[];
+  /** The cluster file's config in the node's form. Absent if there is no file. */
+  readonly wanted?: string;
+  /** Recognises the settings of the running config that are Talos' defaults. */
+  readonly isDefault?: IsDefault | undefined;
 }
 
 /** Undefined when the node has no active config. Needs os:admin. */
@@ -79,13 +105,15 @@ export async function readConfig(
 ): Promise<ConfigObservation | undefined> {
   const nodeConfigs = await readActiveAndStoredConfigs(session, options);
   if (nodeConfigs === undefined) return undefined;
-  if (reading.wanted.followsNode === true)
-    return compareNodeConfigs(
-      session,
-      nodeConfigs,
-      { ...reading, wanted: { config: nodeConfigs.active.text } },
-      options,
-    );
+
+  if (reading.wanted.followsNode === true) {
+    const config = nodeConfigs.active.text;
+    const defaults = once(() => reading.wanted.defaults?.(config) ?? (() => false));
+    reading.onConfigs?.({ held: heldTexts(config, nodeConfigs), isDefault: (id) => defaults()(id) });
+
+    return compareNodeConfigs(session, nodeConfigs, { ...reading, wanted: { config }, onConfigs: undefined }, options);
+  }
+
   const handover = handoverIn(nodeConfigs);
   if (handover !== undefined && nodeConfigs.persistent !== undefined)
     return {
@@ -109,9 +137,10 @@ export async function readConfig(
 async function compareNodeConfigs(
   session: Pick<ResourceCalls, 'getResource' | 'listResources'>,
   nodeConfigs: HeldMachineConfigs,
-  { wanted: whole, digest, talos, whyHeldBack, links: readLinks, addresses, isContainer }: ConfigReading,
+  reading: ConfigReading,
   options: CallOptions,
 ): Promise<ConfigObservation> {
+  const { wanted: whole, digest, talos, whyHeldBack, links: readLinks, addresses, isContainer } = reading;
   const active = nodeConfigs.active.text;
   const { running, nearer } = formsOf(whole, active);
   const due = nearer.config === whole.released ? undefined : fullVariant(whole);
@@ -125,10 +154,12 @@ async function compareNodeConfigs(
   const storedReading = { wanted: whole, running, digest, talos, links: readLinks };
   // Fast path for the usual case: parsing dominates the cost of observing a hundred nodes.
   if (running === wanted.config) {
+    reading.onConfigs?.({ held: heldTexts(running, nodeConfigs), wanted: running });
     const unwanted = await compareStagedConfig(nodeConfigs, storedReading);
     return { ...digestsOf(wanted, { running, config: running, digest }), differences: [], ...parts, ...unwanted };
   }
-  const { config, differences: all, growing } = nearestComparison(running, wanted, await readLinks?.());
+  const { config, differences: all, growing } = nearestComparison(running, wanted, await readLinks?.(), reading.origin);
+  reading.onConfigs?.({ held: heldTexts(running, nodeConfigs), wanted: config });
   const differences = isContainer === true ? all.filter((difference) => !isDiskSetting(difference)) : all;
   const stored = async (): Promise<string> =>
     inWantedFormat(whole, (await readStoredMachineConfig(session, options))?.text ?? running);
@@ -154,7 +185,7 @@ async function compareNodeConfigs(
     ...parts,
     ...(running === active ? {} : { isRewritten: true }),
     ...remnantsOf(running, config, found),
-    ...(found.some(({ document }) => isFirewallDocument(document)) && {
+    ...(found.some(FIREWALL.has) && {
       firewall: effectiveConfig(configValues(running) ?? []).firewall,
     }),
     ...(await compareStagedConfig(nodeConfigs, storedReading)),
@@ -164,9 +195,12 @@ async function compareNodeConfigs(
   };
 }
 
-function isDiskSetting({ document, path }: SettingDifference): boolean {
-  if (document === 'v1alpha1') return isWithinPath(path, 'machine.install');
-  return document === 'UnattendedInstallConfig' || /^VolumeConfig\/(STATE|EPHEMERAL)$/.test(document);
+function heldTexts(running: string, { active, persistent }: HeldMachineConfigs): readonly string[] {
+  return persistent === undefined || persistent.text === active.text ? [running] : [running, persistent.text];
+}
+
+function isDiskSetting(difference: SettingDifference): boolean {
+  return INSTALL.has(difference) || TALOS_PARTITIONS.has(difference);
 }
 
 /**
@@ -182,7 +216,7 @@ export function annotateRewritten(
   return differences.map((difference) => {
     if (difference.change === 'removed')
       return { ...difference, formerPlaces: placesOf()(difference).map((place) => digest(place)) };
-    const isForNew = difference.isDefault === true && difference.change === 'added' && difference.path === '';
+    const isForNew = difference.isDefault === true && difference.change === 'added' && isWholeDocument(difference);
     return isForNew ? { ...difference, wasFound: true } : difference;
   });
 }
@@ -202,7 +236,7 @@ async function compareStagedConfig(
   const stored = inWantedFormat(wanted, persistent.text);
   const form = wantedForm(stored, wanted, (await links?.()) ?? []);
   const unwanted = unwantedStored({ running, stored, wanted: form, ephemeral: wanted.ephemeral ?? [] });
-  const changes = unwanted.length > 0 ? unwanted : settingDifferences(running, stored, wanted.ephemeral ?? []);
+  const changes = unwanted.length > 0 ? unwanted : settingDifferences(running, stored, wanted.ephemeral, BOTH_OF_NODE);
   if (changes.length === 0) return {};
   const all = annotateDifferences(changes, {
     talos: await talos(),
@@ -244,7 +278,9 @@ function annotateDifferences(
   if (last?.talos === talos && last.digest === digest && last.isDefault === isDefault) return last.named;
   // Talos creates a new manifest's objects itself, so only changed manifests need a sync.
   const manifests = differences.filter(isInlineManifestChange);
-  const areNew = manifests.every(({ change, path }) => change === 'added' && /^$|Manifests(\[\d+\])?$/.test(path));
+  const areNew = manifests.every(
+    (one) => one.change === 'added' && (INLINE_MANIFESTS.is(one) || INLINE_MANIFESTS.isEntry(one)),
+  );
   const effectFor = (difference: Omit<SettingDifference, 'place'>): ChangeEffect => {
     if (changesBoot(difference)) return { kind: 'reset' };
     return areNew && isInlineManifestChange(difference) ? { kind: 'live' } : effectOf(difference, talos);
@@ -316,23 +352,35 @@ interface Comparison {
 
 const lastComparisons = new WeakMap<WantedConfig, Comparison & { readonly of: string }>();
 
-function nearestComparison(running: string, wanted: WantedConfig, links: readonly MachineLink[] = []): Comparison {
-  const of = JSON.stringify([running, links]);
+function nearestComparison(
+  running: string,
+  wanted: WantedConfig,
+  links: readonly MachineLink[] = [],
+  origin: Origin = 'node',
+): Comparison {
+  const of = JSON.stringify([running, links, origin]);
   const last = lastComparisons.get(wanted);
   if (last?.of === of) return last;
-  const comparison = compareForms(running, wanted, links);
+  const comparison = compareForms(running, wanted, links, origin);
   lastComparisons.set(wanted, { ...comparison, of });
   return comparison;
 }
 
 /** Compares in the node's own config format, which is that of the Talos version it was first installed with. */
-function compareForms(running: string, wanted: WantedConfig, links: readonly MachineLink[]): Comparison {
+function compareForms(
+  running: string,
+  wanted: WantedConfig,
+  links: readonly MachineLink[],
+  origin: Origin,
+): Comparison {
   const { config, ephemeral = [], older } = wanted;
   const compare = (rendered: string): Comparison => {
     const form = withKeptPlainVar(rendered, running, wanted);
     const configs = { running, wanted: form };
     const growing = growingDocuments(running, form);
-    const all = settingDifferences(running, form, ephemeral).filter((one) => !isAddedGrow(one, growing));
+    const all = settingDifferences(running, form, ephemeral, { from: origin, to: 'file' }).filter(
+      (one) => !isAddedGrow(one, growing),
+    );
     const differences = withoutSameMeaning(all, running, form);
     return {
       config: form,
@@ -358,7 +406,7 @@ function compareForms(running: string, wanted: WantedConfig, links: readonly Mac
 /** Documents that only one side has weigh most, since they indicate a different config format. */
 function differenceScore({ differences }: Comparison): number {
   const counting = differences.filter(({ isInert }) => isInert !== true);
-  const documents = counting.filter(({ path }) => path === '');
+  const documents = counting.filter(isWholeDocument);
   return documents.length * DOCUMENT_WEIGHT + counting.length;
 }
 
@@ -372,23 +420,25 @@ function withoutSameMeaning(
 ): readonly SettingDifference[] {
   if (differences.length === 0) return differences;
   const same = configDifferences('', documentsIn(running), documentsIn(wanted)).filter(
-    ({ isSameMeaning, path, is = '[]' }) => isSameMeaning && !(isNameList(path) && hasNewName(is, running)),
+    (one) => one.isSameMeaning && !(CERTIFICATE_NAMES.is(one) && hasNewName(one.is ?? '[]', running)),
   );
   return differences
     .filter((difference) => !addsOnlyDefaultSize(difference, running))
     .filter((difference) => !isWithdrawnRoutes(difference, running, wanted))
     .filter((difference) => !hasSameNames(difference, [running, wanted]))
-    .filter(({ document }) => document !== ENCRYPTION || encryptionIn(running) !== encryptionIn(wanted))
+    .filter((difference) => !SECRETS_ENCRYPTION.has(difference) || encryptionIn(running) !== encryptionIn(wanted))
     .filter(
-      ({ document, path }) => !same.some((other) => other.document === document && isWithinPath(path, other.path)),
+      (difference) =>
+        !same.some((other) => other.document === difference.document && isWithinSetting(difference, other)),
     );
 }
 
 /** A node that has accepted a volume without any size gives it the whole disk too. Earlier releases sent it so. */
-function addsOnlyDefaultSize({ document, path, change, to = '' }: SettingDifference, running: string): boolean {
-  if (!document.startsWith('UserVolumeConfig/') || change !== 'added') return false;
+function addsOnlyDefaultSize(difference: ConfigDifference, running: string): boolean {
+  const { document, change, to = '' } = difference;
+  if (!USER_VOLUMES.has(difference) || change !== 'added') return false;
   const isDefault =
-    path === 'provisioning.grow' || (path === 'provisioning.minSize' && parseSize(to) === WHOLE_DISK_MIN_BYTES);
+    VOLUME_GROWTH.is(difference) || (VOLUME_MIN_SIZE.is(difference) && parseSize(to) === WHOLE_DISK_MIN_BYTES);
   const sizeAt = (key: string): unknown => valueAt(parseConfig(running).get(document), 'provisioning', key);
   return isDefault && (sizeAt('minSize') ?? sizeAt('maxSize')) === undefined;
 }
@@ -405,9 +455,11 @@ function encryptionIn(config: string): string {
 }
 
 /** True if a list of certificate names differs only in order or repeats. The lists come from the configs, since a difference may hide them. */
-function hasSameNames({ document, path }: SettingDifference, configs: readonly string[]): boolean {
-  if (!isNameList(path)) return false;
-  const [from, to] = configs.map((config) => valueAt(parseConfig(config).get(document), ...path.split('.')));
+function hasSameNames(difference: SettingDifference, configs: readonly string[]): boolean {
+  if (!CERTIFICATE_NAMES.is(difference)) return false;
+  const [from, to] = configs.map((config) =>
+    valueAt(parseConfig(config).get(difference.document), ...keysOfSetting(difference)),
+  );
   return Array.isArray(from) && Array.isArray(to) && sameSet(from, to);
 }
 

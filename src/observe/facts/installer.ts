@@ -4,6 +4,7 @@ import { compareInstallers, isCustomInstaller, type InstallerVerdict } from '../
 import { parseInstallerImage } from '../../images/urls.ts';
 import type { InstallerRecord } from '../../kubernetes/installer-record.ts';
 import { valueOf, type NodeObservation } from './observation.ts';
+import { INSTALLER_IMAGE } from '../../talos/settings/rows/storage.ts';
 
 export interface InstallerState {
   readonly verdict: InstallerVerdict;
@@ -48,7 +49,7 @@ function installerStateFromConfig({ facts }: NodeObservation, wanted: string): I
   if (!isCustomInstaller(wanted)) return { verdict: 'same' };
   const [config, talos] = [valueOf(facts.config), valueOf(facts.talos)];
   if (config === undefined || talos === undefined) return undefined;
-  const difference = config.differences.find(({ path }) => /\b(install|installer)\.image$/.test(path));
+  const difference = config.differences.find(INSTALLER_IMAGE.is);
   if (difference === undefined) return { verdict: 'same' };
   const { from } = difference;
   if (from === undefined) return { verdict: 'unknown' };

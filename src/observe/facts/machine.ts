@@ -11,8 +11,8 @@ import { rebootRequestKind, talosVersionKind, type MachineStatus } from '../../t
 import { unattendedInstallKind } from '../../talos-api/resources/runtime.ts';
 import { contentId } from '../../images/drift.ts';
 import { parseSchematic } from '../../talos/schematic/schematic.ts';
-import { shownArgument } from '../machine-config/redact.ts';
 import type { KernelArguments, MachineStage } from './observation.ts';
+import { shownArgument } from '../../talos/settings/shown.ts';
 
 /**
  * Returns the release, without a builder's suffix. In maintenance mode, Talos 1.12 and earlier refuse the Version call but serve the version

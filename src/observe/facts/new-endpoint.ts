@@ -4,6 +4,16 @@ import { hasKubeVip } from '../../spec/vip.ts';
 import type { ConfigDifference } from '../machine-config/diff.ts';
 import { addressesOf } from './node-moves.ts';
 import { nodeIn, valueOf, type Observation } from './observation.ts';
+import { fieldsBelow } from '../../talos/settings/setting.ts';
+import { NODE_IP } from '../../talos/settings/rows/kubelet.ts';
+import { TOKEN_ISSUER } from '../../talos/settings/rows/keys.ts';
+import { VIP_ADDRESS, VIP } from '../../talos/settings/rows/network.ts';
+import {
+  ENDPOINT,
+  API_CERTIFICATE_NAMES,
+  apiServerArguments,
+  ETCD_ADVERTISED_SUBNETS,
+} from '../../talos/settings/rows/control-plane.ts';
 
 export interface MissingEndpoint {
   readonly why: string;
@@ -51,28 +61,23 @@ export function joiningEndpoint(cluster: Cluster, observation: Observation): str
   return URL.canParse(running) && missingEndpoint(cluster, observation) !== undefined ? running : undefined;
 }
 
-export function isEndpointChange({ document, path }: ConfigDifference): boolean {
-  return document === 'v1alpha1'
-    ? path === 'cluster.controlPlane.endpoint'
-    : document === 'KubeClusterConfig' && path === 'endpoint';
+export function isEndpointChange(difference: ConfigDifference): boolean {
+  return ENDPOINT.is(difference);
 }
 
-export function isIssuerChange({ document, path }: ConfigDifference): boolean {
-  return document === 'KubeServiceAccountConfig'
-    ? path === 'issuer.issuerURL'
-    : path.endsWith('extraArgs.service-account-issuer');
+export function isIssuerChange(difference: ConfigDifference): boolean {
+  return TOKEN_ISSUER.is(difference) || apiServerArguments('service-account-issuer').is(difference);
 }
 
 /** Until Talos 1.13 the endpoint is also the issuer and audience of service account tokens (k8s/control_plane_static_pod.go). */
 export function affectsTokens(difference: ConfigDifference): boolean {
   return (
-    isEndpointChange(difference) || isIssuerChange(difference) || difference.path.endsWith('extraArgs.api-audiences')
+    isEndpointChange(difference) || isIssuerChange(difference) || apiServerArguments('api-audiences').is(difference)
   );
 }
 
 function dependsOnNewEndpoint(difference: ConfigDifference): boolean {
-  const { path, change } = difference;
-  const dropsName = change !== 'added' && /^(cluster\.apiServer\.certSANs|certExtraSANs)\b/.test(path);
+  const dropsName = difference.change !== 'added' && API_CERTIFICATE_NAMES.has(difference);
   return dropsName || affectsTokens(difference);
 }
 
@@ -81,8 +86,10 @@ export function introducesVip(vip: string, difference: ConfigDifference): boolea
   return addsVip(difference) || addsVipExclusion(vip, difference);
 }
 
-function addsVipExclusion(vip: string, { path, to = '' }: ConfigDifference): boolean {
-  return /\b(validSubnets|advertisedSubnets)\b/.test(path) && to.includes(`!${vip}/`);
+function addsVipExclusion(vip: string, difference: ConfigDifference): boolean {
+  const isFilter = fieldsBelow(NODE_IP, 'validSubnets').has(difference) || ETCD_ADVERTISED_SUBNETS.has(difference);
+
+  return isFilter && difference.to?.includes(`!${vip}/`) === true;
 }
 
 function addsVip(difference: ConfigDifference): boolean {
@@ -90,6 +97,6 @@ function addsVip(difference: ConfigDifference): boolean {
 }
 
 /** The VIP is an interface field up to Talos 1.11, and a document afterwards. */
-function isVipChange({ document, path }: ConfigDifference): boolean {
-  return document.startsWith('Layer2VIPConfig/') ? path === '' : /\.vip(\.ip)?$/.test(path);
+function isVipChange(difference: ConfigDifference): boolean {
+  return VIP.is(difference) || VIP_ADDRESS.is(difference);
 }

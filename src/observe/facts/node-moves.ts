@@ -2,6 +2,10 @@
 import { wantedIp, type Cluster, type NodeSpec } from '../../spec/model.ts';
 import { nodesInRolloutOrder } from './node-turns.ts';
 import { nodeIn, valueOf, type ConfigObservation, type NodeObservation, type Observation } from './observation.ts';
+import { anyOf, fieldsBelow } from '../../talos/settings/setting.ts';
+import { NODE_IP } from '../../talos/settings/rows/kubelet.ts';
+import { PRIMARY_LINK, LINK_ADDRESSES } from '../../talos/settings/rows/network.ts';
+import { ETCD, ETCD_SUBNETS } from '../../talos/settings/rows/control-plane.ts';
 
 export interface NodeMove {
   readonly node: NodeSpec;
@@ -49,10 +53,10 @@ export function movesOf(cluster: Cluster, observation: Observation): readonly No
 /** Whether the cluster file removes this static address, alone or with Ichor's whole link document. */
 function removesAddress({ facts }: NodeObservation, address: string): boolean {
   return (valueOf(facts.config)?.differences ?? []).some(
-    ({ document, path, from = '', change, mayGo }) =>
-      change === 'removed' &&
-      mayGo === true &&
-      (path === '' ? document === 'LinkConfig/primary' : /\baddresses\b/.test(path) && ipsIn(from).includes(address)),
+    (one) =>
+      one.change === 'removed' &&
+      one.mayGo === true &&
+      (PRIMARY_LINK.is(one) || (LINK_ADDRESSES.has(one) && ipsIn(one.from ?? '').includes(address))),
   );
 }
 
@@ -101,4 +105,4 @@ export function holderOf(address: string, { nodes }: Observation, asking: string
 }
 
 /** Settings that must change with the node's address. With the old subnets, etcd and the kubelet would have no address to advertise. */
-export const SUBNETS = /\b(?:advertisedSubnets|listenSubnets|etcd\.subnet|nodeIP\.validSubnets)\b/;
+export const SUBNETS = anyOf(ETCD_SUBNETS, fieldsBelow(ETCD, 'subnet'), fieldsBelow(NODE_IP, 'validSubnets'));

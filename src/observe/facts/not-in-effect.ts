@@ -13,6 +13,7 @@ import type { FactReaders, FactSource } from './fact-reader.ts';
 import { read, unread, valueOf, type NodeObservation } from './observation.ts';
 import { serviceStartTime } from '../symptoms/service-start.ts';
 import { KUBELET_SPEC, readStaticPods, STATIC_PODS, whyPodLags } from './static-pods.ts';
+import { type Shown, showValue } from '../../talos/settings/shown.ts';
 
 export interface LaggingComponent {
   /** The component's name: a service, a static pod, `sysctl NAME`, or a field that a document overrides, such as `machine.sysctls.NAME`. */
@@ -82,12 +83,18 @@ async function laggingKernelParameters(
     const named = { part: `sysctl ${parameter}`, parameter, paths };
     if (param?.isUnsupported === true) return [{ ...named, why: 'this kernel does not support it' }];
     if (param === undefined) return [{ ...named, why: 'the kernel has not applied it' }];
-    return param.current === value ? [] : [{ ...named, why: `it is ${param.current}, not ${value}` }];
+    return param.current === value
+      ? []
+      : [{ ...named, why: `it is ${shownKernelValue(id, param.current)}, not ${shownKernelValue(id, value)}` }];
   });
   return [...unappliedParameters, ...overriddenParameters(config, wanted)].map((part) => ({
     ...part,
     isRefused: true,
   }));
+}
+
+function shownKernelValue(name: string, value: unknown): Shown {
+  return showValue({ document: 'SysctlConfig', keys: ['params', name], origin: 'node' }, value);
 }
 
 /** Finds sysctl and sysfs fields that a config document overrides. Talos accepts both forms, and the document wins. */
@@ -101,7 +108,7 @@ function overriddenParameters(config: string, parameters: ReadonlyMap<string, st
       const path = `machine.${field}.${key}`;
       return winning === String(value)
         ? []
-        : { part: path, overriddenPath: path, why: `its ${kind} overrides it with ${winning}` };
+        : { part: path, overriddenPath: path, why: `its ${kind} overrides it with ${shownKernelValue(key, winning)}` };
     }),
   );
 }

@@ -15,6 +15,7 @@ import { listedMembers, runningMachineOf } from './etcd.ts';
 import { belongsToMachine, belongsToOtherMachine } from './machine-uuid.ts';
 import { classifyVm, type VmOwnership } from './virtual-machine.ts';
 import { kubernetesNodeOf } from '../facts/kubernetes.ts';
+import { MACHINE_TYPE } from '../../talos/settings/rows/host.ts';
 
 export interface Binding {
   readonly spec: MachineSpec;
@@ -188,9 +189,7 @@ function nameConflict({ spec: { name }, seen, specs, observation }: Evidence): C
 
 /** A changed role is a conflict, since the etcd and disruption rules would use the wrong role. */
 function roleConflict({ name, role }: MachineSpec, { facts }: NodeObservation): Conflict | undefined {
-  const type = valueOf(facts.config)?.differences.find(
-    (one) => one.document === 'v1alpha1' && one.path === 'machine.type',
-  );
+  const type = valueOf(facts.config)?.differences.find(MACHINE_TYPE.is);
   if (type?.from === undefined) return undefined;
   // `init` and `join` are the old names for `controlplane` and `worker`.
   const runs = /controlplane|init/.test(type.from) ? 'controlplane' : 'worker';

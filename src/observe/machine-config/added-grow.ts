@@ -5,6 +5,7 @@
 import { declaredVolumes, hasFixedSize, type DeclaredVolume } from '../../images/disks/volume-documents.ts';
 import type { SettingDifference } from './diff.ts';
 import { readDocuments, writeDocuments } from './documents.ts';
+import { VOLUME_MIN_SIZE, VOLUME_MAX_SIZE, VOLUME_GROWTH } from '../../talos/settings/rows/storage.ts';
 
 /** dm-crypt opens no partition that ends within one of its sectors, which can be this large. Talos grows to the byte. */
 const CRYPT_SECTOR_BYTES = 4096n;
@@ -38,6 +39,8 @@ export function growingDocuments(running: string, wanted: string): readonly stri
   });
 }
 
-export function isAddedGrow({ document, path }: SettingDifference, growing: readonly string[]): boolean {
-  return growing.includes(document) && /^provisioning\.(grow|minSize|maxSize)$/.test(path);
+export function isAddedGrow(difference: SettingDifference, growing: readonly string[]): boolean {
+  const isSize = [VOLUME_GROWTH, VOLUME_MIN_SIZE, VOLUME_MAX_SIZE].some((setting) => setting.is(difference));
+
+  return isSize && growing.includes(difference.document);
 }

@@ -7,8 +7,21 @@ import { optional } from '../../base/record.ts';
 import { leavesOf } from '../../render/patch-place.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import { createPatchReader } from '../../spec/patch-facts.ts';
-import { SUCCESSORS } from '../../talos/migrate/successors.ts';
-import { isWithinPath, withContentShown, type ConfigDifference } from './diff.ts';
+import { withContentShown, type ConfigDifference } from './diff.ts';
+import {
+  type SettingName,
+  parseDocument,
+  isWithinSetting,
+  isLegacyField,
+  pathBelow,
+  wholeDocument,
+  legacyField,
+  settingAt,
+  outermostList,
+  keysOfSetting,
+} from '../../talos/settings/setting.ts';
+import { olderFormOf } from '../../talos/settings/successors.ts';
+import { CERTIFICATE_NAMES } from '../../talos/settings/rows/control-plane.ts';
 
 /**
  * One difference for each setting, with the user's key as its path. It keeps Talos' name if the user wrote that, or nothing. The result is
@@ -25,9 +38,9 @@ export function asWritten(cluster: Cluster, node: string, difference: ConfigDiff
 }
 
 function renamed(cluster: Cluster, node: NodeSpec, difference: ConfigDifference): ConfigDifference {
-  const { document, path, change, from, to } = difference;
+  const { document, change, from, to } = difference;
   const older = olderFormOf(difference);
-  if (older === undefined || isPatched(cluster, node, document, path)) return difference;
+  if (older === undefined || isPatched(cluster, node, difference)) return difference;
   const unwrapped = (text: string | undefined): string | undefined =>
     older.item === undefined ? text : text?.replaceAll(new RegExp(`\\{${older.item}: ([^,{}]*)\\}`, 'g'), '$1');
   const named = (name: string): ConfigDifference => ({
@@ -37,44 +50,26 @@ function renamed(cluster: Cluster, node: NodeSpec, difference: ConfigDifference)
     document: 'v1alpha1',
     path: name,
   });
-  if (isPatched(cluster, node, 'v1alpha1', older.path)) return named(older.path);
-  const own = ownKeyOf(cluster, node, older.path, to);
+  if (isPatched(cluster, node, legacyField(older.path))) return named(older.path);
+  const own = ownKeyOf(cluster, node, legacyField(older.path), to);
   if (own?.isSet === true) return named(own.name);
-  if (change !== 'removed' || document === 'v1alpha1') return difference;
+  if (change !== 'removed' || isLegacyField(difference)) return difference;
   // The file no longer has the setting. Its neighbours may tell the form that it had; otherwise both names are given.
-  if (isPatched(cluster, node, document, '')) return difference;
-  if (isPatched(cluster, node, 'v1alpha1', older.field)) return named(older.path);
-  return named(`${own?.name ?? older.path} (${document.replace(/\/.*/, '')})`);
-}
-
-interface OlderForm {
-  readonly field: string;
-  /** The setting's path, at or below `field`. */
-  readonly path: string;
-  readonly item?: string | undefined;
-}
-
-function olderFormOf({ document, path }: ConfigDifference): OlderForm | undefined {
-  if (document === 'v1alpha1') return { field: path, path };
-  const [kind, name] = document.split(/\/(.*)/s);
-  const found = SUCCESSORS.find(
-    (one) => one.kind === kind && isWithinPath(path, one.path) && one.field.includes('NAME') === (name !== undefined),
-  );
-  if (found === undefined) return undefined;
-  const field = found.field.replace('NAME', () => name ?? '');
-  const rest = found.path === '' && path !== '' ? `.${path}` : path.slice(found.path.length);
-  return { field, path: `${field}${rest}`, item: found.item };
+  if (isPatched(cluster, node, wholeDocument(document))) return difference;
+  if (isPatched(cluster, node, legacyField(older.field))) return named(older.path);
+  return named(`${own?.name ?? older.path} (${parseDocument(document).kind})`);
 }
 
 const patchReaderOf = memoizeByObject((_cluster: Cluster) => createPatchReader());
 
 /** A list counts as a whole, since its positions in a patch are not those in the config. */
-function isPatched(cluster: Cluster, node: NodeSpec, document: string, path: string): boolean {
-  const whole = path.replace(/\[.*/s, '');
+function isPatched(cluster: Cluster, node: NodeSpec, setting: SettingName): boolean {
+  const whole = outermostList(setting);
+
   return patchReaderOf(cluster)(node).documents.some(
     ({ kind, name, value }) =>
-      (name === undefined ? kind : `${kind}/${name}`) === document &&
-      leavesOf(value).some(({ keys }) => isWithinPath(keys.join('.'), whole)),
+      (name === undefined ? kind : `${kind}/${name}`) === whole.document &&
+      leavesOf(value).some(({ keys }) => isWithinSetting(settingAt(whole.document, keys.map(String)), whole)),
   );
 }
 
@@ -82,16 +77,16 @@ function isPatched(cluster: Cluster, node: NodeSpec, document: string, path: str
 function ownKeyOf(
   { network, certSANs }: Cluster,
   node: NodeSpec,
-  path: string,
+  setting: SettingName,
   value = '',
 ): { readonly name: string; readonly isSet: boolean } | undefined {
-  if (/^(machine|cluster\.apiServer)\.certSANs\[/.test(path))
+  if (CERTIFICATE_NAMES.isEntry(setting))
     return { name: 'certSANs', isSet: [...certSANs, ...node.certSANs].includes(value) };
   const servers = (key: 'nameservers' | 'timeservers'): readonly [string, boolean] => [
     node[key].join() === network[key].join() ? `network.${key}` : key,
     node[key].length > 0,
   ];
-  const entry = path.split('.').slice(2).join('.');
+  const entry = keysOfSetting(setting).slice(2).join('.');
   const keys: Readonly<Record<string, readonly [key: string, isSet: boolean]>> = {
     'machine.network.nameservers': servers('nameservers'),
     'machine.time.servers': servers('timeservers'),
@@ -103,6 +98,7 @@ function ownKeyOf(
     'cluster.controlPlane.endpoint': ['endpoint', true],
   };
   for (const [field, [key, isSet]] of Object.entries(keys))
-    if (isWithinPath(path, field)) return { name: `${key}${path.slice(field.length)}`, isSet };
+    if (isWithinSetting(setting, legacyField(field)))
+      return { name: `${key}${pathBelow(setting, legacyField(field))}`, isSet };
   return undefined;
 }

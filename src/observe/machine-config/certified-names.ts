@@ -1,20 +1,20 @@
 /** The names by which clients can reach a node, according to its config: the certificate names, the endpoint and the VIPs. */
-import { isRecord } from '../../base/record.ts';
-import { isNameList } from '../../spec/import/difference-reasons.ts';
-import { configValues } from '../../talos/config-values.ts';
+import { configValues, documentName } from '../../talos/config-values.ts';
+import { type ConfigLeaf, leavesOfDocument } from '../../talos/settings/shown.ts';
+import { fieldsBelow, settingAt } from '../../talos/settings/setting.ts';
+import { VIP_DOCUMENT, VIP_ADDRESS } from '../../talos/settings/rows/network.ts';
+import { ENDPOINT, CERTIFICATE_NAMES } from '../../talos/settings/rows/control-plane.ts';
 
 export function certifiedNames(config: string): ReadonlySet<string> {
-  return new Set((configValues(config) ?? []).flatMap((document) => namesIn(document, '')));
+  const leaves = (configValues(config) ?? []).flatMap((document) => leavesOfDocument(documentName(document), document));
+
+  return new Set(leaves.flatMap(namesInLeaf));
 }
 
-function namesIn(value: unknown, path: string): readonly string[] {
-  if (Array.isArray(value)) return isNameList(path) ? value.map(String) : value.flatMap((item) => namesIn(item, path));
-  if (typeof value === 'string') {
-    if (path.endsWith('.vip.ip') || path === 'Layer2VIPConfig.name') return [value];
-    const isEndpoint = path === '.cluster.controlPlane.endpoint' || path === 'KubeClusterConfig.endpoint';
-    return isEndpoint && URL.canParse(value) ? [new URL(value).hostname.replaceAll(/[[\]]/g, '')] : [];
-  }
-  if (!isRecord(value)) return [];
-  const start = path === '' && typeof value['kind'] === 'string' ? value['kind'] : path;
-  return Object.entries(value).flatMap(([key, inner]) => namesIn(inner, `${start}.${key}`));
+function namesInLeaf({ document, keys, text }: ConfigLeaf): readonly string[] {
+  const setting = settingAt(document, keys);
+  if (CERTIFICATE_NAMES.is(setting) || VIP_ADDRESS.is(setting) || fieldsBelow(VIP_DOCUMENT, 'name').is(setting))
+    return [text];
+
+  return ENDPOINT.is(setting) && URL.canParse(text) ? [new URL(text).hostname.replaceAll(/[[\]]/g, '')] : [];
 }

@@ -3,8 +3,8 @@ import { describe, expect, test } from 'vitest';
 import { stringify } from 'yaml';
 import { canonicalConfig } from './canonical.ts';
 import { diffConfigs, settingDifferences, shownName, withContentShown } from './diff.ts';
-import { mayShow } from './redact.ts';
 import { markUnknown } from './unknown-settings.ts';
+import { isShownWhole } from '../../talos/settings/shown.ts';
 
 const running = `
 machine:
@@ -163,7 +163,7 @@ describe('a list, a map or a document that changes', () => {
   });
 });
 
-describe('mayShow', () => {
+describe('the guesses at what the user has written', () => {
   test.each([
     ['machine.network.hostname', 'cp-1', true],
     ['machine.install.image', `factory.talos.dev/metal-installer/${'3f'.repeat(32)}:v1.13.9`, true],
@@ -182,7 +182,7 @@ describe('mayShow', () => {
     ['args', '--admin-password=x', false],
     ['machine.kubelet.extraArgs.v', '4', true],
   ])('%s', (path, value, isShown) => {
-    expect(mayShow(path.split('.'), value)).toBe(isShown);
+    expect(isShownWhole({ document: 'v1alpha1', keys: path.split('.'), origin: 'file' }, value)).toBe(isShown);
   });
 });
 

@@ -6,12 +6,22 @@ import { fieldsOf, isRecord, optional } from '../../base/record.ts';
 import { configValues, isEmpty, isEmptySetting, isSameValue, withoutEmpty } from '../../talos/config-values.ts';
 import { documentOf, encodeDocumentsFor, isPlainObject } from '../../talos/documents-text.ts';
 import { etcdAsDocuments, etcdAsFields, isEtcdDocument } from '../../talos/etcd-documents.ts';
-import { mayContainSecrets } from '../../base/secret-guesses.ts';
 import { canonicalJson } from './digest.ts';
 import { parseConfig, withWantedEphemerals, type Documents } from './canonical.ts';
-import type { ChangeEffect } from '../../talos/change-effects.ts';
-import { changedLinesText, isClaimFlag, mayShow, SECRET, shownContent } from './redact.ts';
-import { SUCCESSORS } from '../../talos/migrate/successors.ts';
+import { SUCCESSORS } from '../../talos/settings/successors.ts';
+import { digestedForm, withDigestedForm } from './digested-form.ts';
+import {
+  SECRET,
+  changedLinesText,
+  mayShowDocument,
+  type Shown,
+  type Origin,
+  type ValuePlace,
+  showValue,
+} from '../../talos/settings/shown.ts';
+import { wholeDocument, listOfEntry, settingLabel } from '../../talos/settings/setting.ts';
+import { FIREWALL } from '../../talos/settings/rows/network.ts';
+import type { ChangeEffect } from '../../talos/settings/effect.ts';
 
 /** One differing setting. Values that may be secret are replaced by `(secret)`. */
 export interface ConfigDifference {
@@ -55,6 +65,8 @@ export interface ConfigDifference {
 }
 
 export interface SettingDifference extends Omit<ConfigDifference, 'place'> {
+  readonly from?: Shown;
+  readonly to?: Shown;
   /** A stable id for the setting, with list entries identified by name instead of position. It may contain a secret, so store only its digest. */
   readonly place: string;
 }
@@ -67,14 +79,25 @@ export interface SettingChoice {
   readonly talos: string;
 }
 
+/** Where the two configs of a comparison were read. */
+export interface Origins {
+  readonly from: Origin;
+  readonly to: Origin;
+}
+
+const NODE_TO_FILE: Origins = { from: 'node', to: 'file' };
+export const BOTH_OF_NODE: Origins = { from: 'node', to: 'node' };
+export const BOTH_OF_FILES: Origins = { from: 'file', to: 'file' };
+
 /** How the running config has to change to become the wanted one. */
 export function settingDifferences(
   running: string,
   wanted: string,
   ephemeral: readonly string[] = [],
+  origins = NODE_TO_FILE,
 ): readonly SettingDifference[] {
   const differences: SettingDifference[] = [];
-  walkConfigs({ running, wanted, ephemeral }, (difference) => {
+  walkConfigs({ running, wanted, ephemeral, origins }, (difference) => {
     differences.push(difference);
     return false;
   });
@@ -88,14 +111,14 @@ export function diffConfigs(
   ephemeral?: readonly string[],
 ): readonly ConfigDifference[] {
   return settingDifferences(running, wanted, ephemeral).map((difference) => {
-    const { document, path, change, from, to } = difference;
-    return { document, path, change, ...(from === undefined ? {} : { from }), ...(to === undefined ? {} : { to }) };
+    const { place: _place, content: _content, ...summary } = difference;
+    return withDigestedForm(summary, { ...summary, ...optional('from', digestedForm(difference).from) });
   });
 }
 
 /** Applies the chosen settings of the wanted config to the running one. Unchanged documents keep their exact text. */
 export function withSettings(running: string, wanted: string, { takes, ephemeral = [], talos }: SettingChoice): string {
-  const changed = walkConfigs({ running, wanted, ephemeral }, takes);
+  const changed = walkConfigs({ running, wanted, ephemeral, origins: NODE_TO_FILE }, takes);
   if (changed.size === 0) return running;
   const texts = textsOf(convertedEtcd(running, etcdAsFields, talos));
   const names = [...new Set([...texts.keys(), ...changed.keys()])];
@@ -137,7 +160,10 @@ function orderDifference(before: Documents, after: Documents): SettingDifference
       .join(', '),
   );
   if (from === undefined || to === undefined || from === to) return undefined;
-  return { document: ORDERED, path: 'order', change: 'changed', from, to, place: settingId(ORDERED, ['order']) };
+
+  const names = { document: ORDERED, keys: ['name'], origin: 'node' } as const;
+  const values = { from: showValue(names, from), to: showValue(names, to) };
+  return { document: ORDERED, path: 'order', change: 'changed', ...values, place: settingId(ORDERED, ['order']) };
 }
 
 /** The ids of all documents, settings and list entries in a config. */
@@ -197,28 +223,29 @@ interface Configs {
   readonly running: string;
   readonly wanted: string;
   readonly ephemeral: readonly string[];
+  readonly origins: Origins;
 }
 
-/** Only these documents show their content when they are removed. Another may hold a secret that left the file with it. */
-const FIREWALL = /^Network(Rule|DefaultAction)Config\b/;
-
 /** Returns the documents changed by the accepted differences. An undefined value means that the document is removed. */
-function walkConfigs({ running, wanted, ephemeral }: Configs, take: AcceptDifference): ReadonlyMap<string, unknown> {
+function walkConfigs(
+  { running, wanted, ephemeral, origins }: Configs,
+  take: AcceptDifference,
+): ReadonlyMap<string, unknown> {
   const before = withWantedEphemerals(parseConfig(running), { wanted, ephemeral });
   const after = parseConfig(wanted);
   const changed = new Map<string, unknown>();
   for (const document of new Set([...before.keys(), ...after.keys()])) {
     const place = settingId(document, []);
     if (!after.has(document)) {
-      const content = documentContent(document, before.get(document), 'from');
+      const content = documentContent(document, before.get(document), { side: 'from', origin: origins.from });
       if (take({ document, path: '', change: 'removed', ...content, place })) changed.set(document, undefined);
     } else if (!before.has(document)) {
       const added = after.get(document);
-      if (take({ document, path: '', change: 'added', ...documentContent(document, added, 'to'), place }))
-        changed.set(document, added);
+      const content = documentContent(document, added, { side: 'to', origin: origins.to });
+      if (take({ document, path: '', change: 'added', ...content, place })) changed.set(document, added);
     } else {
       const one = before.get(document);
-      const next = walk({ document, path: [], keys: [], steps: [] }, [one, after.get(document)], take);
+      const next = walk({ document, origins, path: [], keys: [], steps: [] }, [one, after.get(document)], take);
       if (next !== one) changed.set(document, next);
     }
   }
@@ -229,6 +256,7 @@ function walkConfigs({ running, wanted, ephemeral }: Configs, take: AcceptDiffer
 
 interface SettingPath {
   readonly document: string;
+  readonly origins: Origins;
   /** The path with list indexes, for display. */
   readonly path: readonly string[];
   /** The path without list indexes, for deciding what to redact. */
@@ -330,22 +358,42 @@ export const IDENTIFYING: readonly string[] = [
   'vlanId',
 ];
 
-function difference(place: SettingPath, change: ConfigDifference['change'], [from, to]: Sides): SettingDifference {
-  const { document, path, keys, steps } = place;
-  const content = {
-    ...optional('from', contentOf(keys, from)),
-    ...optional('to', contentOf(keys, to)),
-    ...optional('lines', changedLinesText(keys, from, to)),
-    ...optional('variable', keys.at(-1) === 'environment' ? variableOf(to ?? from) : undefined),
-  };
+function difference(place: SettingPath, change: ConfigDifference['change'], sides: Sides): SettingDifference {
+  const { document, origins, path, steps } = place;
+  const values = describeSides(place, change, sides);
+
+  // Only a value from a node can be hidden by the table.
+  const isOfFiles = origins.from === 'file' && origins.to === 'file';
+  const forDigests = isOfFiles ? values : describeSides({ ...place, origins: BOTH_OF_FILES }, change, sides);
+
   return {
     document,
     path: path.join('.').replaceAll('.[', '['),
     change,
-    ...(change === 'added' ? {} : { from: displayValue(keys, from) }),
-    ...(change === 'removed' ? {} : { to: displayValue(keys, to) }),
-    ...(Object.keys(content).length > 0 && { content }),
+    ...withDigestedForm(values, forDigests),
     place: settingId(document, steps),
+  };
+}
+
+function describeSides(
+  { document, keys, origins }: SettingPath,
+  change: ConfigDifference['change'],
+  [from, to]: Sides,
+): Pick<SettingDifference, 'from' | 'to' | 'content'> {
+  const before = { document, keys, origin: origins.from };
+  const after = { document, keys, origin: origins.to };
+
+  const content = {
+    ...optional('from', contentOf(before, from)),
+    ...optional('to', contentOf(after, to)),
+    ...optional('lines', changedLinesText(keys, from, to)),
+    ...optional('variable', keys.at(-1) === 'environment' ? variableOf(to ?? from) : undefined),
+  };
+
+  return {
+    ...(change !== 'added' && { from: showValue(before, from) }),
+    ...(change !== 'removed' && { to: showValue(after, to) }),
+    ...(Object.keys(content).length > 0 && { content }),
   };
 }
 
@@ -355,71 +403,54 @@ function variableOf(entry: unknown): string | undefined {
 }
 
 /** The setting's name for people: `ExtensionServiceConfig/tailscale environment TS_ROUTES`. */
-export function shownName({ document, path, content }: ConfigDifference): string {
-  const own = content?.variable === undefined ? path : `${path.replace(/\[\d+]$/, '')} ${content.variable}`;
-  return [document === 'v1alpha1' ? '' : document, own].filter((part) => part !== '').join(' ');
+export function shownName(difference: ConfigDifference): string {
+  const variable = difference.content?.variable;
+
+  return variable === undefined ? settingLabel(difference) : `${settingLabel(listOfEntry(difference))} ${variable}`;
 }
 
-/** Undefined if `displayValue` says as much. */
-function contentOf(keys: readonly string[], value: unknown): string | undefined {
-  if (typeof value === 'string' && isClaimFlag(keys) && mayShow([], value)) return value;
+/** Undefined if the summary says as much. */
+function contentOf(place: ValuePlace, value: unknown): Shown | undefined {
   if (value === undefined || value === null || value === '') return undefined;
-  const summary = displayValue(keys, value);
+
+  const summary = showValue(place, value);
   if (typeof value === 'object' && !summary.startsWith('(')) return undefined;
-  const text = shownContent(keys, value);
-  return text === SECRET || text === summary ? undefined : text;
+
+  const content = showValue(place, value, 'content');
+  return content === SECRET || content === summary ? undefined : content;
 }
 
-/** The name of its kind counts as a key of the document. A manifest may hold any Secret. */
-function documentContent(document: string, value: unknown, side: 'from' | 'to'): Pick<ConfigDifference, 'content'> {
+/**
+ * What a whole document holds, if it comes or goes. A manifest may hold any Secret. Of the removed documents, only the firewall's are shown, since
+ * another may hold a secret that left the file with it.
+ */
+function documentContent(
+  document: string,
+  value: unknown,
+  { side, origin }: { readonly side: 'from' | 'to'; readonly origin: Origin },
+): Pick<ConfigDifference, 'content'> {
   const { apiVersion: _, kind, name: __, ...fields } = fieldsOf(withoutEmpty(value));
   if (typeof kind !== 'string' || 'manifest' in fields || Object.keys(fields).length === 0) return {};
-  const isShown = !mayContainSecrets(kind) && (side === 'to' || FIREWALL.test(document));
-  const whole = isShown ? { [side]: shownContent([], fields) } : undefined;
-  if (!SUCCESSORS.some((one) => one.kind === document)) return whole === undefined ? {} : { content: whole };
+
+  const isShown = mayShowDocument(kind) && (side === 'to' || FIREWALL.has(wholeDocument(document)));
+  const whole = isShown ? { [side]: showValue({ document, keys: [], origin }, fields, 'content') } : undefined;
+  if (!SUCCESSORS.some((successor) => successor.kind === document))
+    return whole === undefined ? {} : { content: whole };
+
   const settings: { path: string; to?: string }[] = [];
-  walk({ document, path: [], keys: [], steps: [] }, [undefined, fields], (one) => {
-    const { path, to = SECRET } = withContentShown(one);
+  const root = { document, origins: { from: origin, to: origin }, path: [], keys: [], steps: [] };
+  walk(root, [undefined, fields], (setting) => {
+    const { path, to = SECRET } = withContentShown<ConfigDifference>(setting);
     settings.push(side === 'from' ? { path } : { path, to: isShown ? to : SECRET });
     return false;
   });
+
   return { content: { ...whole, settings } };
 }
 
 /** The difference as people review it: with its content in place of the summaries. */
 export function withContentShown<Difference extends ConfigDifference>(one: Difference): Difference {
   return { ...one, ...optional('from', one.content?.from), ...optional('to', one.content?.to) };
-}
-
-/**
- * Formats a value for `from` and `to`. Maps and lists are summarised, unless they are simple and cannot contain a secret. Saved plans hash the
- * result.
- */
-function displayValue(keys: readonly string[], value: unknown): string {
-  if (keys.includes('inlineManifests') && typeof value === 'object') return manifestNames(value);
-  if (Array.isArray(value))
-    return value.every((item) => typeof item === 'string' && mayShow(keys, item))
-      ? JSON.stringify(value)
-      : `(list of ${value.length})`;
-  if (isRecord(value)) return displayMap(keys, Object.entries(value));
-  const text = String(value);
-  return mayShow(keys, text) ? text : SECRET;
-}
-
-/** Shows only the manifests' names, since their contents may be secret. */
-function manifestNames(value: unknown): string {
-  const names = [value].flat().map((manifest) => (isRecord(manifest) ? String(manifest['name']) : '?'));
-  return names.join(', ');
-}
-
-function displayMap(keys: readonly string[], entries: readonly (readonly [string, unknown])[]): string {
-  const isShort = entries.length <= 3;
-  const mayBeShown = entries.every(
-    ([key, value]) => (typeof value !== 'object' || value === null) && mayShow([...keys, key], String(value)),
-  );
-  return isShort && mayBeShown
-    ? `{${entries.map(([key, value]) => `${key}: ${String(value)}`).join(', ')}}`
-    : `(${entries.map(([key]) => key).join(', ')})`;
 }
 
 export function settingId(document: string, steps: readonly string[]): string {
@@ -434,9 +465,4 @@ export function splitSettingId(place: string): readonly string[] {
 
 function mayBeMap(value: unknown): boolean {
   return value === undefined || value === null || isRecord(value);
-}
-
-/** Whether `path` is at or below `whole`. An empty `whole` means the entire document. */
-export function isWithinPath(path: string, whole: string): boolean {
-  return whole === '' || path === whole || path.startsWith(`${whole}.`) || path.startsWith(`${whole}[`);
 }

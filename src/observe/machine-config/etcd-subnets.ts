@@ -6,6 +6,7 @@ import { passesSubnetFilter } from '../../spec/ip.ts';
 import { configValues } from '../../talos/config-values.ts';
 import { effectiveConfig } from '../../talos/effective/effective-config.ts';
 import type { ConfigDifference } from './diff.ts';
+import { ETCD_ADVERTISED_SUBNETS } from '../../talos/settings/rows/control-plane.ts';
 
 interface SubnetChange {
   readonly running: string;
@@ -29,6 +30,6 @@ export async function withEtcdEffects(
   return differences.map((one) => (isEtcdSubnetChange(one) ? { ...one, effect: { kind: 'network' } } : one));
 }
 
-export function isEtcdSubnetChange({ document, path }: ConfigDifference): boolean {
-  return document === 'v1alpha1' && path.startsWith('cluster.etcd.advertisedSubnets');
+export function isEtcdSubnetChange(difference: ConfigDifference): boolean {
+  return ETCD_ADVERTISED_SUBNETS.has(difference);
 }

@@ -5,23 +5,25 @@
 import { migrateConfig } from '../../talos/migrate/migrate.ts';
 import { settingIdsIn, splitSettingId, type ConfigDifference } from './diff.ts';
 import { TO_DOCUMENTS } from './kubelet-form.ts';
+import { parseSetting, outermostList, endsWithKey } from '../../talos/settings/setting.ts';
 
 export type FormerPlaces = (difference: Pick<ConfigDifference, 'document' | 'path'>) => readonly string[];
 
 export function formerPlacesIn(running: string): FormerPlaces {
   const { changes } = migrateConfig(running, TO_DOCUMENTS);
   const places = settingIdsIn(running).map((place) => ({ place, steps: splitSettingId(place) }));
-  return ({ document, path }) => {
-    const fields = changes.flatMap((change) =>
-      change.documents.includes(document.replace('/', ' ')) ? `v1alpha1.${change.path}.` : [],
-    );
+  return (difference) => {
+    const { kind, name = kind } = parseSetting(difference);
+    const title = name === kind ? kind : `${kind} ${name}`;
+
+    const fields = changes.flatMap((change) => (change.documents.includes(title) ? `v1alpha1.${change.path}.` : []));
     const moved = places.filter(({ steps }) => fields.some((field) => `${steps.join('.')}.`.startsWith(field)));
-    const name = document.slice(document.indexOf('/') + 1);
     const named = matchingOrAll(moved, ({ steps }) =>
       steps.some((step) => step === name || step.endsWith(`="${name}"]`)),
     );
-    const key = `.${path.replace(/\[.*/, '')}`;
-    return matchingOrAll(named, ({ steps }) => key.endsWith(`.${lastKey(steps)}`)).map(({ place }) => place);
+    return matchingOrAll(named, ({ steps }) => endsWithKey(outermostList(difference), lastKey(steps))).map(
+      ({ place }) => place,
+    );
   };
 }
 

@@ -9,6 +9,9 @@ import { parseInstallerImage } from '../../images/urls.ts';
 import { configValues } from '../../talos/config-values.ts';
 import type { ConfigDifference } from './diff.ts';
 import { isImageOf } from './kubernetes-images.ts';
+import { INLINE_MANIFESTS } from '../../talos/settings/rows/manifests.ts';
+import { IGNORED_SINCE_1_12 } from '../../talos/settings/rows/host.ts';
+import { INSTALLER_IMAGE, INSTALL_WIPE } from '../../talos/settings/rows/storage.ts';
 
 type Difference = Pick<ConfigDifference, 'document' | 'path' | 'from' | 'to'>;
 
@@ -42,25 +45,16 @@ function hasNoProxy(config: string): boolean {
     );
 }
 
-/** Fields ignored since Talos 1.12: Kubernetes dropped pod security policies in 1.25, and the two API checks are always on. */
-const IGNORED_FIELDS = [
-  'cluster.apiServer.disablePodSecurityPolicy',
-  'machine.features.rbac',
-  'machine.features.apidCheckExtKeyUsage',
-];
-
-export function isIgnoredByTalos({ document, path }: Difference, talos: string): boolean {
-  return document === 'v1alpha1' && IGNORED_FIELDS.includes(path) && isAtLeastMinor(talos, '1.12');
+export function isIgnoredByTalos(difference: Difference, talos: string): boolean {
+  return IGNORED_SINCE_1_12.is(difference) && isAtLeastMinor(talos, '1.12');
 }
 
 export function isInstallerImageChange(difference: Difference): boolean {
-  return isInstallerChange(difference) && difference.path.endsWith('.image');
+  return INSTALLER_IMAGE.is(difference);
 }
 
-function isInstallerChange({ document, path }: Difference): boolean {
-  return document === 'v1alpha1'
-    ? /^machine\.install\.(image|wipe)$/.test(path)
-    : document === 'UnattendedInstallConfig' && /^(installer\.image|provisioning\.wipe)$/.test(path);
+function isInstallerChange(difference: Difference): boolean {
+  return INSTALLER_IMAGE.is(difference) || INSTALL_WIPE.is(difference);
 }
 
 /** True if the installer's platform or Secure Boot setting changes. The image content is the same, so no upgrade is planned. */
@@ -80,10 +74,8 @@ export function dropsSecureBoot(difference: Difference): boolean {
   return changesBoot(difference) && isSigned(difference.from) && !isSigned(difference.to);
 }
 
-export function isInlineManifestChange({ document, path }: Difference): boolean {
-  return document === 'v1alpha1'
-    ? /^cluster\.inlineManifests\b/.test(path)
-    : document.startsWith('KubeInlineManifestConfig/');
+export function isInlineManifestChange(difference: Difference): boolean {
+  return INLINE_MANIFESTS.has(difference);
 }
 
 /** Whether the running config has every object of the wanted one, with the same content. */

@@ -3,6 +3,8 @@ import { migrateConfig } from '../../talos/migrate/migrate.ts';
 import { parseConfig } from './canonical.ts';
 import { withSettings } from './diff.ts';
 import { isImageOf, kubernetesImages } from './kubernetes-images.ts';
+import { nameOfSpelling } from '../../talos/settings/setting.ts';
+import { KUBELET_FIELDS } from '../../talos/settings/rows/kubelet.ts';
 
 interface Configs {
   readonly running: string;
@@ -23,7 +25,7 @@ export function withKubeletMoved(changed: string, configs: Configs): string {
 export const TO_DOCUMENTS = { from: 'v1.11', to: 'v1.14' } as const;
 
 function isOfKubelet(path: string): boolean {
-  return path.startsWith('machine.kubelet.');
+  return KUBELET_FIELDS.has(nameOfSpelling(path));
 }
 
 /** Keeps the running kubelet image, which only a Kubernetes upgrade may change. */

@@ -5,6 +5,16 @@ import { fieldsOf, listField, textField, type Fields } from '../../base/record.t
 import { configValues } from '../../talos/config-values.ts';
 import type { ConfigDifference } from './diff.ts';
 import type { WantedConfig } from './wanted-config.ts';
+import {
+  type SettingName,
+  type SettingMatcher,
+  parseSetting,
+  matchSettings,
+  fieldsBelow,
+  isWholeDocument,
+  isLegacyField,
+} from '../../talos/settings/setting.ts';
+import { CNI_FIELD, FLANNEL_DOCUMENT, MANIFESTS } from '../../talos/settings/rows/manifests.ts';
 
 interface ImageLocation {
   /** The path in the v1alpha1 document. */
@@ -58,19 +68,30 @@ function sectionsAt(documents: readonly Fields[], { path, kind }: ImageLocation)
 }
 
 /** Whether the difference changes this component's image. */
-export function isImageOf(
-  component: ImageComponent,
-  { document, path }: Pick<ConfigDifference, 'document' | 'path'>,
-): boolean {
-  const place: ImageLocation = IMAGE_LOCATIONS[component];
-  return document === 'v1alpha1'
-    ? path === `${place.path.join('.')}.image`
-    : document === place.kind && path === 'image';
+export function isImageOf(component: ImageComponent, setting: SettingName): boolean {
+  return fieldsBelow(sectionOf(component), 'image').is(setting);
+}
+
+/** A component's settings, in the old form and as its document. */
+function sectionOf(component: ImageComponent): SettingMatcher {
+  const { path, kind } = IMAGE_LOCATIONS[component];
+
+  return matchSettings(path.join('.'), kind);
 }
 
 /** The keys of a component's section that its program reads, and so may refuse. */
-const PROGRAM_SETTING =
-  /^(extraArgs|env|extraVolumes|extraMounts|extraConfig|config|credentialProviderConfig|admissionControl|auditPolicy|authorizationConfig)\b/;
+const PROGRAM_KEYS: readonly string[] = [
+  'extraArgs',
+  'env',
+  'extraVolumes',
+  'extraMounts',
+  'extraConfig',
+  'config',
+  'credentialProviderConfig',
+  'admissionControl',
+  'auditPolicy',
+  'authorizationConfig',
+];
 
 const COMPONENT_OF_KIND: Readonly<Record<string, ImageComponent>> = {
   KubeAdmissionControlConfig: 'kube-apiserver',
@@ -85,23 +106,24 @@ export function componentConfiguredBy(
   difference: ConfigDifference,
   all: readonly ConfigDifference[],
 ): ImageComponent | undefined {
-  const { document, path } = difference;
-  const [kind = ''] = document.split('/', 1);
+  if (isKubernetesImage(difference)) return undefined;
+
   const configures = (component: ImageComponent): boolean => {
-    const place: ImageLocation = IMAGE_LOCATIONS[component];
-    const section = kind === 'v1alpha1' ? `${place.path.join('.')}.` : '';
-    if (kind === 'v1alpha1' ? !path.startsWith(section) : kind !== place.kind) return false;
+    const section = sectionOf(component);
+    if (!section.has(difference) || (isLegacyField(difference) && section.is(difference))) return false;
+
     return (
-      PROGRAM_SETTING.test(path.slice(section.length)) || (component !== 'kube-proxy' && changesForm(component, all))
+      fieldsBelow(section, ...PROGRAM_KEYS).has(difference) ||
+      (component !== 'kube-proxy' && changesForm(component, all))
     );
   };
-  if (isKubernetesImage(difference)) return undefined;
-  return COMPONENT_OF_KIND[kind] ?? COMPONENTS.find(configures);
+
+  return COMPONENT_OF_KIND[parseSetting(difference).kind] ?? COMPONENTS.find(configures);
 }
 
 /** True if the component's settings move between their document and v1alpha1 fields. Talos refuses a config with both, so all move at once. */
 export function changesForm(component: ImageComponent, differences: readonly ConfigDifference[]): boolean {
-  return differences.some(({ document, path }) => document === IMAGE_LOCATIONS[component].kind && path === '');
+  return differences.some(matchSettings(IMAGE_LOCATIONS[component].kind).is);
 }
 
 /** The indexes of the entries of `machine.files` that the component's arguments or mounts name, by their own path or by a folder. */
@@ -112,7 +134,7 @@ export function filesReadBy(config: string, component: ImageComponent): readonly
     .flatMap((document) => listField(fieldsOf(document['machine']), 'files'))
     .flatMap((file, index) => {
       const own = `${textField(fieldsOf(file), 'path')}/`;
-      return paths.some((path) => own.startsWith(`${path.replace(/\/$/, '')}/`)) ? index : [];
+      return paths.some((filePath) => own.startsWith(`${filePath.replace(/\/$/, '')}/`)) ? index : [];
     });
 }
 
@@ -125,25 +147,27 @@ export function isKubernetesImage(difference: ConfigDifference): boolean {
  * CNI does not count.
  */
 export function affectsTalosManifests(difference: ConfigDifference): boolean {
-  const { document, path, change, mayGo, place, effect } = difference;
+  const { change, mayGo, place, effect } = difference;
   if (effect?.kind !== 'kubernetes' || place === undefined || isKubernetesImage(difference)) return false;
   if (change === 'removed' && mayGo !== true) return false;
   if (replacesCni(difference)) return false;
-  return document === 'v1alpha1' || path !== '' || /^Kube(Inline|External)ManifestConfig/.test(document);
+  return !isWholeDocument(difference) || MANIFESTS.has(difference);
 }
 
 /** Whether the difference replaces the CNI, as opposed to changing its settings. */
-export function replacesCni({ document, path }: ConfigDifference): boolean {
-  return document === 'v1alpha1'
-    ? /^cluster\.network\.cni(\.(name|urls)\b|$)/.test(path)
-    : document === 'KubeFlannelCNIConfig' && path === '';
+export function replacesCni(difference: ConfigDifference): boolean {
+  return (
+    FLANNEL_DOCUMENT.is(difference) ||
+    CNI_FIELD.is(difference) ||
+    fieldsBelow(CNI_FIELD, 'name', 'urls').has(difference)
+  );
 }
 
 /** Whether the difference switches Talos' flannel off, and has Talos install nothing in its place. */
 export function disablesFlannel(difference: ConfigDifference): boolean {
-  const { document, change, from = 'flannel', to = '' } = difference;
+  const { change, from = 'flannel', to = '' } = difference;
   if (!replacesCni(difference)) return false;
-  return document === 'v1alpha1' ? from.includes('flannel') && /\bnone\b/.test(to) : change === 'removed';
+  return isLegacyField(difference) ? from.includes('flannel') && /\bnone\b/.test(to) : change === 'removed';
 }
 
 /** Caps the config's Kubernetes images at `version`. An empty version changes nothing. */

@@ -6,6 +6,8 @@ import { IchorError } from '../../base/errors.ts';
 import { migrateConfig } from '../../talos/migrate/migrate.ts';
 import { TO_DOCUMENTS } from './kubelet-form.ts';
 import type { WantedConfig } from './wanted-config.ts';
+import { nameOfSpelling, fieldsBelow } from '../../talos/settings/setting.ts';
+import { KUBELET_FIELDS } from '../../talos/settings/rows/kubelet.ts';
 
 /**
  * Converts the running config to the 1.14 documents if the wanted config uses them and no older format fits. That happens if another tool wrote
@@ -46,7 +48,10 @@ function rewriteAsDocuments({ config }: WantedConfig, running: string): string {
 
 function kubeletFields(config: string): readonly string[] {
   return migrateConfig(config, TO_DOCUMENTS).changes.flatMap(({ path, documents }) =>
-    documents.includes('KubeletConfig') || path === 'machine.kubelet.disableManifestsDirectory' ? path : [],
+    documents.includes('KubeletConfig') ||
+    fieldsBelow(KUBELET_FIELDS, 'disableManifestsDirectory').is(nameOfSpelling(path))
+      ? path
+      : [],
   );
 }
 

@@ -31,6 +31,6 @@ export function withoutRebuildMark(config: string): string {
     .join('---\n');
 }
 
-function isMark(document: string): boolean {
-  return /^kind: ExtensionServiceConfig$/m.test(document) && document.split('\n').includes(`name: ${NAME}`);
+function isMark(text: string): boolean {
+  return /^kind: ExtensionServiceConfig$/m.test(text) && text.split('\n').includes(`name: ${NAME}`);
 }

@@ -1,40 +1,97 @@
 /** A machine config with its secrets redacted, so that its other settings can be compared later without the node or the secrets. */
+import { createHash } from 'node:crypto';
 import { fieldsOf, isRecord, type Fields } from '../../base/record.ts';
 import { futurePatchOf, NEWEST } from '../../catalog/versions.ts';
 import { parseConfig } from './canonical.ts';
-import { isWithinPath } from './diff.ts';
-import { mayShow, SECRET } from './redact.ts';
 import { unknownSettings } from './unknown-settings.ts';
-import { patternOfRedacted, REDACTED } from '../../secrets/redact.ts';
+import { patternOfRedacted, REDACTED, digestMark } from '../../secrets/redact.ts';
+import { SECRET, type ValuePlace, isShownWhole } from '../../talos/settings/shown.ts';
+import { documentName } from '../../talos/config-values.ts';
+import type { Digest } from './digest.ts';
+import { isWithinSetting, settingAt } from '../../talos/settings/setting.ts';
 
-/** All documents, each as one line of JSON, which is YAML too. */
+/** What stands for a single value at its place. */
+type Replace = (place: ValuePlace, value: unknown) => unknown;
+
+/** A config that was rendered from the cluster file. Each document is one line of JSON, which is YAML too. */
 export function redactedConfig(config: string): string {
-  const unknown = unknownSettings(config, futurePatchOf(NEWEST.minor));
-  return [...parseConfig(config)]
-    .map(([name, value]) => {
-      const hidden = unknown.flatMap(({ document, path }) => (document === name ? path : []));
-      return `${JSON.stringify(redactValue([], value, hidden))}\n`;
-    })
-    .join('---\n');
+  return replaceValues(config, asOwnText);
 }
 
 export function redactedDocument(document: Fields): Fields {
-  return fieldsOf(redactValue([], document, []));
+  return fieldsOf(mapValues({ document: documentName(document), keys: [], origin: 'file' }, document, asOwnText));
 }
 
-const IDENTITY = ['apiVersion', 'kind', 'name'];
+function asOwnText(place: ValuePlace, value: unknown): unknown {
+  return isShownWhole(place, value) ? value : SECRET;
+}
 
-/** Redacts possible secrets in a value, recursively. `hidden` lists the paths of settings that Ichor does not know, which are redacted too. */
-function redactValue(keys: readonly string[], value: unknown, hidden: readonly string[]): unknown {
-  if (Array.isArray(value)) return value.map((item) => redactValue(keys, item, hidden));
-  if (isRecord(value))
-    return Object.fromEntries(
-      Object.entries(value).map(([key, inner]) => [key, redactValue([...keys, key], inner, hidden)]),
-    );
+export interface SavingContext {
+  /** The config that the cluster file gives the node. */
+  readonly wanted: string;
+  readonly digest: Digest;
+  readonly holdsSecret: (text: string) => boolean;
+}
+
+/**
+ * A node's config in the form of `redactedConfig`, with a digest for each value that is not public. If the cluster file has the same text in the
+ * clear, that digest needs no key, so that an offline plan can compare it.
+ */
+export function savedConfig(running: string, { wanted, digest, holdsSecret }: SavingContext): string {
+  const ownTexts = new Set(textsIn(wanted).map(String));
+
+  return replaceValues(running, (place, value) => {
+    const text = String(value);
+    if (!isShownWhole(place, value)) return SECRET;
+    if (isShownWhole({ ...place, origin: 'node' }, value)) return value;
+    if (holdsSecret(text)) return REDACTED;
+
+    return ownTexts.has(text) ? ownTextMark(text) : digestMark(digest(text));
+  });
+}
+
+function ownTextMark(text: string): string {
+  return `<sha256:${createHash('sha256').update(text).digest('hex').slice(0, 16)}>`;
+}
+
+function textsIn(config: string): readonly unknown[] {
+  const values: unknown[] = [];
+  replaceValues(config, (_place, value) => values.push(value));
+
+  return values;
+}
+
+const IDENTITY: readonly string[] = ['apiVersion', 'kind', 'name'];
+
+/** The settings that Ichor does not know become `SECRET`. */
+function replaceValues(config: string, replace: Replace): string {
+  const unknown = unknownSettings(config, futurePatchOf(NEWEST.minor));
+
+  const replaceKnown: Replace = (place, value) => {
+    const setting = settingAt(place.document, place.keys);
+    const isUnknown = !IDENTITY.includes(place.keys.join('.')) && unknown.some((one) => isWithinSetting(setting, one));
+    return isUnknown ? SECRET : replace(place, value);
+  };
+
+  return [...parseConfig(config)]
+    .map(
+      ([document, value]) =>
+        `${JSON.stringify(mapValues({ document, keys: [], origin: 'file' }, value, replaceKnown))}\n`,
+    )
+    .join('---\n');
+}
+
+function mapValues(place: ValuePlace, value: unknown, replace: Replace): unknown {
+  if (Array.isArray(value)) return value.map((item) => mapValues(place, item, replace));
   if (value === null || typeof value === 'boolean') return value;
-  const path = keys.join('.');
-  const isHidden = !IDENTITY.includes(path) && hidden.some((whole) => isWithinPath(path, whole));
-  return !isHidden && mayShow(keys, String(value)) ? value : SECRET;
+  if (!isRecord(value)) return replace(place, value);
+
+  return Object.fromEntries(
+    Object.entries(value).map(([key, inner]) => [
+      key,
+      mapValues({ ...place, keys: [...place.keys, key] }, inner, replace),
+    ]),
+  );
 }
 
 /** The redacted paths, which cannot be compared, such as `machine.token`. All entries of a list share one path. */
@@ -53,11 +110,24 @@ export function redactedPaths(config: string): readonly string[] {
  * Fills what the redactor has hidden in a saved config with the wanted config's text at the same place. A hidden value cannot be compared, so
  * it must not count as a difference.
  */
-export function withHiddenAsWanted(saved: string, wanted: string): string {
+export function withHiddenAsWanted(marked: string, wanted: string): string {
+  const saved = withOwnTexts(marked, wanted);
   if (!saved.includes(REDACTED)) return saved;
+
   const documents = (config: string): Fields => Object.fromEntries(parseConfig(config));
   const filled = Object.values(fieldsOf(fillHidden(documents(saved), [documents(wanted)])));
   return filled.map((document) => `${JSON.stringify(document)}\n`).join('---\n');
+}
+
+/** Puts back the texts that the cluster file still has. The mark of any other stays, and differs from everything. */
+function withOwnTexts(saved: string, wanted: string): string {
+  const marks = /"(<sha256:[0-9a-f]{16}>)"/g;
+  if (!saved.includes('<sha256:')) return saved;
+
+  const byMark = new Map(textsIn(wanted).map((value) => [ownTextMark(String(value)), value]));
+  return saved.replaceAll(marks, (quoted, mark: string) =>
+    byMark.has(mark) ? JSON.stringify(byMark.get(mark)) : quoted,
+  );
 }
 
 /** `candidates` are the wanted values at this place. The entries of a list share one place. */

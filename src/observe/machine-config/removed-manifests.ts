@@ -3,6 +3,7 @@ import type { ConfigDifference } from './diff.ts';
 import { fieldsOf, optional, textField } from '../../base/record.ts';
 import { findFeature } from '../../catalog/features/features.ts';
 import { isInlineManifestChange, objectsIn } from './inert-differences.ts';
+import { isWholeDocument, nameOfDocument } from '../../talos/settings/setting.ts';
 
 export interface LeftObject {
   /** `runtimeclass.node.k8s.io/kata`, as kubectl takes it. */
@@ -32,9 +33,9 @@ export function leftObjects(running: string, wanted: string): readonly LeftObjec
 
 /** The feature whose whole manifest the difference removes. */
 export function featureOfRemovedManifest(difference: ConfigDifference): string | undefined {
-  const { document, path, change, from = '' } = difference;
+  const { change, from = '' } = difference;
   if (change !== 'removed' || !isInlineManifestChange(difference)) return undefined;
-  const name = document === 'v1alpha1' ? from : path === '' ? document.slice(document.indexOf('/') + 1) : '';
+  const name = isWholeDocument(difference) ? (nameOfDocument(difference) ?? '') : from;
   const feature = /^feature-([\w-]+)$/.exec(name)?.[1];
   return feature !== undefined && findFeature(feature).kind === 'exact' ? feature : undefined;
 }

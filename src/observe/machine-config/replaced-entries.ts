@@ -4,6 +4,16 @@
  * old address.
  */
 import type { ConfigDifference } from './diff.ts';
+import { parseSetting, nameOfDocument, isSameSetting, listOfEntry, entryIndex } from '../../talos/settings/setting.ts';
+import {
+  NAME_SERVERS,
+  LINK_DOCUMENT,
+  DHCP_DOCUMENT,
+  VIP_DOCUMENT,
+  LINK_ADDRESSES,
+  LINK_ROUTES,
+  DHCP_FIELD,
+} from '../../talos/settings/rows/network.ts';
 
 /** The removed entries that the cluster file replaces with another value. `address` is the node's current address. */
 export function replacedEntries(
@@ -18,35 +28,29 @@ export function replacedEntries(
       added.some(
         (next) =>
           endsDhcp(next, old) ||
-          [next, old].every(isVip) ||
-          (listOf(next) === listOf(old) && replaces(next, old, address)),
+          [next, old].every(VIP_DOCUMENT.is) ||
+          (isSameSetting(listOfEntry(next), listOfEntry(old)) && replaces(next, old, address)),
       ),
   );
 }
 
 /** True if `next` adds a static address to the link from which `old` removes DHCP. */
 function endsDhcp(next: ConfigDifference, old: ConfigDifference): boolean {
-  if (old.document === 'v1alpha1')
-    return old.path.endsWith('.dhcp') && next.path.startsWith(old.path.replace(/dhcp$/, 'addresses'));
-  const [kind, link] = old.document.split('/');
-  const isStatic = next.document === `LinkConfig/${link}` && /^(addresses|$)/.test(next.path);
-  return kind === 'DHCPv4Config' && old.path === '' && isStatic;
-}
+  if (DHCP_FIELD.is(old)) {
+    const link = parseSetting(old).steps.slice(0, -1);
+    return LINK_ADDRESSES.has(next) && link.every((step, index) => parseSetting(next).steps[index] === step);
+  }
 
-function isVip({ document, path }: ConfigDifference): boolean {
-  return document.startsWith('Layer2VIPConfig/') && path === '';
-}
-
-function listOf({ document, path }: ConfigDifference): string {
-  return `${document} ${path.replace(/\[\d+\]$/, '')}`;
+  const isStatic = LINK_DOCUMENT.is(next) || (LINK_DOCUMENT.has(next) && LINK_ADDRESSES.has(next));
+  return DHCP_DOCUMENT.is(old) && isStatic && nameOfDocument(next) === nameOfDocument(old);
 }
 
 function replaces(next: ConfigDifference, old: ConfigDifference, address: string | undefined): boolean {
   const [from = '', to = ''] = [old.from, next.to];
   if (from.includes('::') !== to.includes('::')) return false;
-  if (/\broutes\[\d+\]$/.test(old.path)) return isDefaultRoute(from) && isDefaultRoute(to);
-  if (/\baddresses\[\d+\]$/.test(old.path)) return /[\da-f.:]+(?=\/)/.exec(from)?.[0] === address;
-  return [old, next].every(({ path }) => path.endsWith('nameservers[0]'));
+  if (LINK_ROUTES.isEntry(old)) return isDefaultRoute(from) && isDefaultRoute(to);
+  if (LINK_ADDRESSES.isEntry(old)) return /[\da-f.:]+(?=\/)/.exec(from)?.[0] === address;
+  return [old, next].every((entry) => NAME_SERVERS.isEntry(entry) && entryIndex(entry) === 0);
 }
 
 /** `route` is a difference's display text. A route with a metric or table is meant to coexist with another, and does not count. */

@@ -9,6 +9,8 @@ import type { EffectiveLink } from '../../talos/effective/links.ts';
 import { canonicalAddress } from '../../talos/values/ip-text.ts';
 import type { ConfigDifference } from './diff.ts';
 import { canonicalJson } from './digest.ts';
+import { parseSetting } from '../../talos/settings/setting.ts';
+import { INTERFACES, HOSTNAME_SOURCES } from '../../talos/settings/rows/network.ts';
 
 /** A link that the machine has. */
 export interface MachineLink {
@@ -45,14 +47,13 @@ export function withoutSameNetwork<T extends DifferencePath>(
   );
 }
 
-export function isHostnameChange({ document, path }: DifferencePath): boolean {
+export function isHostnameChange(difference: DifferencePath): boolean {
   // `stableHostname` counts too: it decides whether a default hostname derives from the MAC or from the address.
-  return document === 'HostnameConfig' || /^machine\.(network\.hostname|features\.stableHostname)$/.test(path);
+  return HOSTNAME_SOURCES.has(difference);
 }
 
-function isLinkChange({ document, path }: DifferencePath): boolean {
-  const [kind = ''] = document.split('/');
-  return KNOWN[kind] !== undefined || (document === 'v1alpha1' && /^machine\.network\.interfaces\b/.test(path));
+function isLinkChange(difference: DifferencePath): boolean {
+  return KNOWN[parseSetting(difference).kind] !== undefined || INTERFACES.has(difference);
 }
 
 function hostnameOf(values: readonly unknown[]): string | undefined {

@@ -10,7 +10,7 @@ import { parseConfig } from './canonical.ts';
 import { settingId, type SettingDifference } from './diff.ts';
 import { editConfig } from './edit-config.ts';
 
-export const TAILSCALE_DOCUMENT = 'ExtensionServiceConfig/tailscale';
+const TAILSCALE_DOCUMENT = 'ExtensionServiceConfig/tailscale';
 
 /** Leaves an empty TS_ROUTES where a change has removed the routes. */
 export function withRoutesWithdrawn(changed: string, running: string, talos: string): string {

@@ -6,11 +6,18 @@ import type { CallOptions, ResourceCalls } from '../../talos-api/port.ts';
 import { kernelParamKind, loadedKernelModuleKind } from '../../talos-api/resources/kernel.ts';
 import { readAll } from '../../talos-api/resources/kind.ts';
 import { isSameSubject, type Transition } from '../../talos/aftereffects/aftereffect.ts';
-import { MEMORIES, readDocuments, transitionsOf, type ReadConfig } from '../../talos/aftereffects/memories.ts';
-import { isRememberedBy } from '../../talos/change-effects.ts';
+import {
+  MEMORIES,
+  readDocuments,
+  transitionsOf,
+  type ReadConfig,
+  shownMemoryValue,
+} from '../../talos/aftereffects/memories.ts';
 import { configValues } from '../../talos/config-values.ts';
 import { withSettings, type ConfigDifference, type SettingDifference } from './diff.ts';
 import type { Digest } from './digest.ts';
+import { memoryOf } from '../../talos/settings/table.ts';
+import { endsWithKey } from '../../talos/settings/setting.ts';
 
 export interface PendingTransition extends Transition {
   /** The places of the config differences that cause this transition. */
@@ -37,13 +44,16 @@ export async function readTransitions(
 ): Promise<readonly PendingTransition[]> {
   const values = once(() => readAll(session, kernelParamKind, options).catch(() => undefined));
   const modules = once(() => readAll(session, loadedKernelModuleKind, options).catch(() => undefined));
-  const relevant = differences.filter((one) => MEMORIES.some((memory) => isRememberedBy(memory, one)));
+  const relevant = differences.filter((difference) => memoryOf(difference) !== undefined);
   if (relevant.length === 0) return [];
   const id = pair.digest(JSON.stringify([pair.running, pair.wanted, relevant.map(({ place }) => place)]));
   return Promise.all(
     known(id, () => pendingTransitions(relevant, pair)).map(async (one): Promise<PendingTransition> => {
-      if (one.memory === 'kernel' && one.to === undefined)
-        return { ...one, ...optional('original', (await values())?.find(({ id }) => id === one.key)?.original) };
+      if (one.memory === 'kernel' && one.to === undefined) {
+        const original = (await values())?.find(({ id }) => id === one.key)?.original;
+        return { ...one, ...optional('original', shownMemoryValue('kernel', one.key, original)) };
+      }
+
       if (one.memory !== 'module' || (one.from === undefined && one.to === '')) return one;
       return (await modules())?.some(({ name }) => name === one.key) === false ? { ...one, isUnloaded: true } : one;
     }),
@@ -53,7 +63,7 @@ export async function readTransitions(
 function pendingTransitions(differences: readonly SettingDifference[], pair: ConfigPair): readonly PendingTransition[] {
   const [before, after] = [once(() => parse(pair.running)), once(() => parse(pair.wanted))];
   return MEMORIES.flatMap((memory) => {
-    const own = differences.filter((one) => isRememberedBy(memory, one));
+    const own = differences.filter((difference) => memoryOf(difference) === memory);
     if (own.length === 0) return [];
     // Ichor sends only some differences, since it keeps what was set on the node.
     const causes = (difference: SettingDifference, transition: Transition): boolean => {
@@ -63,7 +73,7 @@ function pendingTransitions(differences: readonly SettingDifference[], pair: Con
     };
     return transitionsOf(memory, [before(), after()], pair.digest).map((transition): PendingTransition => {
       const name = transition.key.replace(/^(proc\.)?sys\./, '');
-      const named = own.filter(({ path }) => memory === 'kernel' && path.endsWith(`.${name}`));
+      const named = memory === 'kernel' ? own.filter((difference) => endsWithKey(difference, name)) : [];
       const sure = named.length > 0 || own.length === 1 ? named : own.filter((one) => causes(one, transition));
       return { ...transition, places: (sure.length > 0 ? sure : own).map(({ place }) => pair.digest(place)) };
     });

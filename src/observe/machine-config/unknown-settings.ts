@@ -2,8 +2,9 @@
 import { createMemo } from '../../base/once.ts';
 import { isBeyondTables } from '../../catalog/versions.ts';
 import { noticesOf } from '../../talos/documents/decode.ts';
-import { isWithinPath, type ConfigDifference } from './diff.ts';
-import { SECRET } from './redact.ts';
+import type { ConfigDifference } from './diff.ts';
+import { SECRET } from '../../talos/settings/shown.ts';
+import { overlapsSetting, isWholeDocument } from '../../talos/settings/setting.ts';
 
 export interface UnknownSetting {
   /** The name returned by `documentName`. */
@@ -29,10 +30,7 @@ export function unknownSettings(config: string, talos: string): readonly Unknown
 
 /** Marks and redacts a difference that lies within an unknown setting, or holds one. */
 export function markUnknown(difference: ConfigDifference, settings: readonly UnknownSetting[]): ConfigDifference {
-  const own = difference.path.replaceAll(/\[\d+\]/g, '');
-  const setting = settings.find(
-    ({ document, path }) => document === difference.document && (isWithinPath(own, path) || isWithinPath(path, own)),
-  );
+  const setting = settings.find((unknown) => overlapsSetting(difference, unknown));
   if (setting === undefined) return difference;
   const { content: _, ...summary } = difference;
   return {
@@ -40,6 +38,6 @@ export function markUnknown(difference: ConfigDifference, settings: readonly Unk
     isUnknown: true,
     ...(difference.from !== undefined && { from: SECRET }),
     ...(difference.to !== undefined && { to: SECRET }),
-    ...(difference.effect !== undefined && setting.path === '' && { effect: { kind: 'unknown' } }),
+    ...(difference.effect !== undefined && isWholeDocument(setting) && { effect: { kind: 'unknown' } }),
   };
 }

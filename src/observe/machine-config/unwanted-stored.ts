@@ -3,7 +3,8 @@
  * file, or from manual staging. Any reboot would apply them.
  */
 import { canonicalConfig } from './canonical.ts';
-import { settingDifferences, type SettingDifference } from './diff.ts';
+import { settingDifferences, type SettingDifference, BOTH_OF_NODE } from './diff.ts';
+import { type SettingName, isWithinSetting, isWholeDocument } from '../../talos/settings/setting.ts';
 
 export interface StoredConfig {
   readonly running: string;
@@ -21,14 +22,15 @@ export function unwantedStored({
 }: StoredConfig): readonly SettingDifference[] {
   if (stored === running || canonicalConfig(stored) === canonicalConfig(running)) return [];
   const unlikeWanted = settingDifferences(stored, wanted, ephemeral);
-  return settingDifferences(running, stored, ephemeral).filter(({ document, path, place }) =>
-    unlikeWanted.some(
-      (other) => other.place === place || (other.document === document && isWithin(path, other.path, path === '')),
-    ),
+
+  return settingDifferences(running, stored, ephemeral, BOTH_OF_NODE).filter((staged) =>
+    unlikeWanted.some((other) => other.place === staged.place || isPartOf(staged, other)),
   );
 }
 
-/** True if `path` lies below `other`. `isWhole` matches any path: a staged new document is unwanted even if only part of it differs. */
-function isWithin(path: string, other: string, isWhole: boolean): boolean {
-  return isWhole || other === '' || path.startsWith(`${other}.`) || path.startsWith(`${other}[`);
+/** True if the staged setting lies below the other. A staged new document is unwanted even if only a part of it differs. */
+function isPartOf(staged: SettingName, other: SettingName): boolean {
+  if (staged.document !== other.document) return false;
+
+  return isWholeDocument(staged) || (staged.path !== other.path && isWithinSetting(staged, other));
 }

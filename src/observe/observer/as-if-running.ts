@@ -12,11 +12,11 @@ import {
   type ObservedVolume,
 } from '../facts/observation.ts';
 import { kubernetesImages } from '../machine-config/kubernetes-images.ts';
-import { shownArgument } from '../machine-config/redact.ts';
 import type { WantedConfig } from '../machine-config/wanted-config.ts';
 import { STATIC_POD_COMPONENTS, type KubernetesComponentState } from '../facts/kubernetes-components.ts';
 import { factsUnread } from './node-facts.ts';
 import { addonsAsIfRunning } from './offline-addons.ts';
+import { shownArgument } from '../../talos/settings/shown.ts';
 
 export interface RunningFile {
   readonly images: ReadonlyMap<string, WantedImage>;

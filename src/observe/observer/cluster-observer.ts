@@ -48,6 +48,7 @@ import { CLOCKS_APART } from '../discovery/connect.ts';
 import { readIsUpgradeBoot } from '../facts/boot-fallback.ts';
 import { neededDevices } from '../../spec/needed-devices.ts';
 import { LookAhead, PORT_PROBE_TIMEOUT_MS } from '../discovery/look-ahead.ts';
+import type { HeldConfigs } from '../facts/config.ts';
 
 export interface ObserverDeps extends NodeSessionsOptions {
   /** The connections to the machines, if they were opened before; the observer closes them. */
@@ -65,6 +66,8 @@ export interface ObserverDeps extends NodeSessionsOptions {
   /** Finds the newest copy of the bundle that a rotation has kept on this computer. */
   readonly findBundleCopy?: () => Promise<string | undefined>;
   readonly rotation?: { readonly changes: readonly SecretChange[] };
+  /** Gets the configs of each node as they are read. They hold secrets. */
+  readonly onConfigs?: (node: string, configs: HeldConfigs) => void;
   /** Gets each node that answers as soon as it is read, without its Kubernetes facts. */
   readonly onNode?: ((seen: NodeObservation) => void) | undefined;
 }
@@ -358,6 +361,7 @@ async function readThrough(visit: NodeReadContext, connection: OpenConnection): 
         connection,
         wantedConfig,
         digest,
+        onConfigs: (configs) => reader.deps.onConfigs?.(spec.name, configs),
         options: { signal: own },
         askApiServer,
         readMirrorPods,

@@ -6,7 +6,7 @@ import { createNodeReader } from '../probes/node-reader.ts';
 import { createMemo } from '../../base/once.ts';
 import type { CallOptions, ServiceInfo } from '../../talos-api/port.ts';
 import type { Digest } from '../machine-config/digest.ts';
-import { readConfig } from '../facts/config.ts';
+import { readConfig, type ConfigReading } from '../facts/config.ts';
 import type { FactSource } from '../facts/fact-reader.ts';
 import { readDisks, readSystemDisk } from '../facts/disks.ts';
 import { readEtcd, readEtcdInMaintenance } from '../facts/etcd.ts';
@@ -56,6 +56,7 @@ export interface FactsRequest extends Pick<FactSource, 'askApiServer' | 'readMir
   /** The rendered config; undefined when there is none to compare with. */
   readonly wantedConfig: WantedConfig | undefined;
   readonly digest: Digest;
+  readonly onConfigs?: ConfigReading['onConfigs'];
   readonly options: CallOptions;
   readonly wanted: readonly FactName[];
   /** Whether the cluster file names hardware that needs a PCI device. */
@@ -198,6 +199,7 @@ async function configFact(reading: FactsRequest): Promise<NodeFacts['config']> {
       links,
       addresses: () => readAddresses(connection.session, options),
       isContainer: isContainer(reading.node),
+      onConfigs: reading.onConfigs,
     },
     options,
   );

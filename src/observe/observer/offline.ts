@@ -7,15 +7,22 @@ import { readActiveMachineConfig } from '../../talos-api/resources/machine-confi
 import { annotateRewritten, readConfig } from '../facts/config.ts';
 import { read, unread, valueOf, type NodeObservation, type Observation } from '../facts/observation.ts';
 import { parseConfig } from '../machine-config/canonical.ts';
-import { isWithinPath, splitSettingId, type ConfigDifference } from '../machine-config/diff.ts';
+import { splitSettingId, type ConfigDifference } from '../machine-config/diff.ts';
 import type { Digest } from '../machine-config/digest.ts';
 import { isInlineManifestChange } from '../machine-config/inert-differences.ts';
 import { needsRewriting, rewrittenIfOlder } from '../machine-config/mixed-format.ts';
-import { redactedConfig, redactedDocument, withHiddenAsWanted } from '../machine-config/redacted-config.ts';
+import {
+  redactedConfig,
+  redactedDocument,
+  withHiddenAsWanted,
+  savedConfig,
+} from '../machine-config/redacted-config.ts';
 import type { WantedConfig } from '../machine-config/wanted-config.ts';
 import type { NodeSessions } from '../discovery/node-sessions.ts';
 import { isUnrequestedChange, ADDED_ON_NODE, withProvenance, REMOVABLE } from './former-settings.ts';
 import { nodeWith } from './node-with-config.ts';
+import type { Redactor } from '../../secrets/redact.ts';
+import { isWithinSetting, settingAt, outermostList } from '../../talos/settings/setting.ts';
 
 /** The redacted configs of the reachable, configured nodes, keyed by name. */
 export type RedactedConfigs = Readonly<Record<string, string>>;
@@ -28,7 +35,7 @@ export interface SeenConfigs {
 
 export async function readRedactedConfigs(
   reach: Pick<NodeSessions, 'reach'>,
-  rendered: ReadonlyMap<string, WantedConfig>,
+  { rendered, digest, redactor }: Pick<OfflineDeps, 'rendered' | 'digest'> & { readonly redactor: Redactor },
   signal: AbortSignal,
 ): Promise<SeenConfigs> {
   const nodes = await Promise.all(
@@ -36,15 +43,17 @@ export async function readRedactedConfigs(
       const connection = await reach.reach(name, 'quick', signal);
       if (connection.kind === 'closed' || connection.reached.kind !== 'secure') return [];
       const running = (await readActiveMachineConfig(connection.session, { signal }))?.text;
-      return running === undefined ? [] : { name, running, newer: rewrittenIfOlder(wanted, running) };
+      if (running === undefined) return [];
+
+      const context = { wanted: wanted.released ?? wanted.config, digest, holdsSecret: redactor.holdsSecret };
+      const newer = rewrittenIfOlder(wanted, running);
+      return { name, running: savedConfig(running, context), newer: newer && savedConfig(newer, context) };
     }),
   );
   const found = nodes.flat();
   return {
-    configs: Object.fromEntries(found.map(({ name, running }) => [name, redactedConfig(running)])),
-    rewritten: Object.fromEntries(
-      found.flatMap(({ name, newer }) => (newer === undefined ? [] : [[name, redactedConfig(newer)]])),
-    ),
+    configs: Object.fromEntries(found.map(({ name, running }) => [name, running])),
+    rewritten: Object.fromEntries(found.flatMap(({ name, newer }) => (newer === undefined ? [] : [[name, newer]]))),
   };
 }
 
@@ -80,7 +89,8 @@ async function withConfig(
   const newer = needsRewriting(wanted, (kind) => parseConfig(running).has(kind)) ? rewritten[seen.node] : undefined;
   const own = areConfigsUnredacted ? wanted : redactedWanted(wanted);
   const compared = withHiddenAsWanted(newer ?? running, own.released ?? own.config);
-  const found = await readConfig(nodeWith(compared), { wanted: own, digest, talos }, {});
+  const origin = areConfigsUnredacted ? 'file' : 'node';
+  const found = await readConfig(nodeWith(compared), { wanted: own, digest, talos, origin }, {});
   if (found === undefined) return seen;
   const earlier = valueOf(seen.facts.config)?.differences ?? [];
   // Redacted inline manifests all look alike, so only their number can be compared. Ignore even that if the saved observation found that the
@@ -115,9 +125,11 @@ async function withConfig(
  * True if the setting `place` lies within the difference. Paths are compared only up to the first list, since `path` identifies entries by index
  * and `place` by name.
  */
-function isSettingWithin(place: string, { document, path }: ConfigDifference): boolean {
-  const [own, ...steps] = splitSettingId(place);
-  return own === document && isWithinPath(steps.join('.').replace(/\.\[.*/s, ''), path.replace(/\[.*/, ''));
+function isSettingWithin(place: string, difference: ConfigDifference): boolean {
+  const [document = '', ...steps] = splitSettingId(place);
+  const list = steps.findIndex((step) => step.startsWith('['));
+
+  return isWithinSetting(settingAt(document, list < 0 ? steps : steps.slice(0, list)), outermostList(difference));
 }
 
 function keyOf({ document, path }: ConfigDifference): string {

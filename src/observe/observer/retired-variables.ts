@@ -9,6 +9,8 @@ import type { Digest } from '../machine-config/digest.ts';
 import type { WantedConfig } from '../machine-config/wanted-config.ts';
 import { isFullObservation, type ObservationPass } from './passes.ts';
 import { laggingComponents } from '../facts/not-in-effect.ts';
+import type { ConfigSecrets } from './config-secrets.ts';
+import { settingLabel } from '../../talos/settings/setting.ts';
 
 export interface VariableDeps {
   /** The current values of the file's variables. Samples are left out. */
@@ -36,32 +38,59 @@ interface PassDeps extends VariableDeps {
   readonly rendered: ReadonlyMap<string, WantedConfig>;
 }
 
-export function retiredVariablesPass({ variables = [], digest, redactor, rendered }: PassDeps): ObservationPass {
+/**
+ * Compares what the nodes have and the file lacks with the record. A match is hidden everywhere. If the record cannot be read, any of these values
+ * may be a former secret, so all are kept out of what is stored or sent.
+ */
+export function retiredVariablesPass(deps: PassDeps, configSecrets: ConfigSecrets): ObservationPass {
+  const { variables = [], digest, redactor, rendered } = deps;
+  const wanted = (): readonly WantedConfig[] =>
+    [...rendered.values()].filter(({ followsNode }) => followsNode !== true);
+  const isInFile = (value: string): boolean => wanted().some(({ config }) => config.includes(value));
+
   return async (seen, { observer, request, signal }) => {
-    if (!isFullObservation(request) || seen.kubernetes.kind === 'unread') return seen;
-    const quoted = new Set(seen.nodes.flatMap(quotedValues));
-    const session = observer.kubernetes.session();
-    if (quoted.size === 0 || session === undefined) return seen;
-    const retired = new Set((await readMarks(session.objects, signal).catch(rethrowIfNewerFormat)) ?? []);
+    const unexplained = configSecrets.takeUnexplained();
+    const quoted = new Set([...unexplained, ...(isFullObservation(request) ? seen.nodes.flatMap(quotedValues) : [])]);
+    if (quoted.size === 0) return seen;
+
+    const session = seen.kubernetes.kind === 'unread' ? undefined : observer.kubernetes.session();
+    const marks = await (session && readMarks(session.objects, signal).catch(rethrowIfNewerFormat));
     signal.throwIfAborted();
+
+    const retired = new Set(marks);
     for (const value of variables) retired.delete(markOf(value, digest));
     const found = [...quoted].flatMap((text) => markedParts(text, retired, digest));
+
     // A value that the file now has in the clear is no secret any more.
-    redactor.add(found.filter((value) => ![...rendered.values()].some(({ config }) => config.includes(value))));
+    redactor.add(found.filter((value) => !isInFile(value)));
+
+    // Without a file, the digests' key comes from a node, and is the wrong one after a rotation. Only a match proves it right.
+    const isKeyUnproven = wanted().length === 0 && retired.size > 0 && found.length === 0;
+    if (marks === undefined || isKeyUnproven) {
+      const lingering = seen.nodes.flatMap(valuesStillInEffect).filter((value) => !isInFile(value));
+      redactor.withhold([...unexplained, ...lingering], digest);
+    }
+
     return seen;
   };
 }
 
-/** The texts in which an observation quotes what a node has and the file does not. */
+/** The values with which a node runs although its config has others. */
+function valuesStillInEffect({ facts }: NodeObservation): readonly string[] {
+  return (valueOf(facts.ineffective) ?? []).flatMap(({ running }) => running ?? []);
+}
+
+/** The texts other than config values in which an observation quotes what a node has and the file does not. */
 function quotedValues(node: NodeObservation): readonly string[] {
   const { facts } = node;
   const { differences = [], unwantedStored = [] } = valueOf(facts.config) ?? {};
+  const onNode = [...differences.filter(({ change }) => change !== 'added'), ...unwantedStored];
+
   return [
-    ...[...differences.filter(({ change }) => change !== 'added'), ...unwantedStored].flatMap(
-      ({ document, path, from, to, content }) => [document, path, content?.from ?? from, content?.to ?? to],
-    ),
+    ...onNode.map((difference) => settingLabel(difference)),
+    ...(valueOf(facts.kubernetesNode)?.aftereffects?.entries ?? []).flatMap(({ key, text }) => [key, text]),
     ...(valueOf(facts.nodeDrift) ?? []).flatMap(({ key, present }) => [key, present]),
-    ...(valueOf(facts.ineffective) ?? []).map(({ running }) => running),
+    ...valuesStillInEffect(node),
     ...laggingComponents(node).map(({ why }) => why),
   ].filter((text) => text !== undefined);
 }

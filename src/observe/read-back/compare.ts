@@ -29,6 +29,10 @@ import {
 } from './kubernetes.ts';
 import { address, dhcp, link, route, vip } from './links.ts';
 import { UNTIL_APPLIED, type Expectation, type LiveState, type ReadBack } from './read-back.ts';
+import type { ReadBackName } from '../../talos/settings/row.ts';
+import { settingReadBackBy } from '../../talos/settings/table.ts';
+import { type Shown, showValue, HIDDEN } from '../../talos/settings/shown.ts';
+import { keysOfSetting } from '../../talos/settings/setting.ts';
 
 export const READ_BACKS = {
   address,
@@ -55,11 +59,10 @@ export const READ_BACKS = {
   labels,
   annotations,
   taints,
-} as const;
+} as const satisfies Record<ReadBackName, ReadBack>;
 
 export interface Comparison extends Expectation {
-  /** The key in `READ_BACKS`. */
-  readonly name: string;
+  readonly name: ReadBackName;
   readonly readBack: ReadBack;
 }
 
@@ -92,13 +95,30 @@ export function ineffectiveSettings(
   comparisons: readonly Comparison[],
   live: LiveState,
 ): readonly IneffectiveSetting[] {
-  const all = comparisons.flatMap(({ name, readBack, setting, wanted, isSecret, running }) => {
+  const all = comparisons.flatMap(({ name, readBack, setting, wanted, running }) => {
     const found = running(live);
     if (found === wanted) return [];
-    const values = isSecret === true ? {} : { wanted, ...optional('running', found || undefined) };
+
+    const values = {
+      ...optional('wanted', shownLive(name, setting, wanted)),
+      ...optional('running', shownLive(name, setting, found)),
+    };
     return { readBack: name, setting, ...values, until: readBack.until ?? UNTIL_APPLIED };
   });
   return [...new Map(all.map((one) => [JSON.stringify(one), one])).values()];
+}
+
+/** Undefined if there is no value, or if it may not be shown. The setting's name counts as a key, since it may end in that of a label. */
+function shownLive(name: ReadBackName, setting: string, value: string | undefined): Shown | undefined {
+  if (value === undefined || value === '') return undefined;
+
+  const compared = settingReadBackBy(name);
+  const shown = showValue(
+    { document: compared.document, keys: [...keysOfSetting(compared), setting], origin: 'node' },
+    value,
+  );
+
+  return shown === HIDDEN ? undefined : shown;
 }
 
 /** `MTU of eth0: 9000 (the node has 1500)` */
@@ -115,7 +135,10 @@ function comparisonsIn(text: string): readonly Comparison[] {
   const documents = documentsOf(values);
   const isControlPlane = textAt(documents.legacy, 'machine', 'type') !== 'worker';
   const config = { ...documents, effective: effectiveConfig(values), isControlPlane };
-  return Object.entries(READ_BACKS).flatMap(([name, readBack]) =>
-    readBack.expectations(config).map((expectation) => ({ ...expectation, name, readBack })),
-  );
+  return Object.keys(READ_BACKS)
+    .filter((name): name is ReadBackName => name in READ_BACKS)
+    .flatMap((name) => {
+      const readBack: ReadBack = READ_BACKS[name];
+      return readBack.expectations(config).map((expectation) => ({ ...expectation, name, readBack }));
+    });
 }

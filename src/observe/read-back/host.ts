@@ -81,7 +81,7 @@ export const extensionServices: ReadBack = {
       const name = textAt(document, 'name') ?? '';
       return expectAmong(`config of the service ext-${name}`, serviceSettings(document, 'configFiles'), (live) =>
         serviceSettings(specOf(live, 'ExtensionServiceConfigs', name), 'files'),
-      ).map((expectation) => ({ ...expectation, isSecret: true }));
+      );
     }),
 };
 

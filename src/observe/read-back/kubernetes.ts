@@ -121,7 +121,7 @@ export const annotations: ReadBack = {
     nodeKeys('annotation', 'NodeAnnotationSpecs', {
       ...mapAt(legacy, 'machine', 'nodeAnnotations'),
       ...mapAt(one('KubeNodeConfig'), 'annotations'),
-    }).map((expectation) => ({ ...expectation, isSecret: true })),
+    }),
 };
 
 /** Compares taints on control planes only. A worker may not change its own taints, so Ichor writes those to the Node. */

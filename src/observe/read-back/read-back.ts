@@ -54,8 +54,6 @@ export interface Expectation {
   /** `MTU of eth0` */
   readonly setting: string;
   readonly wanted: string;
-  /** Set if neither the wanted nor the running value may be shown. */
-  readonly isSecret?: true;
   /** The live value, in the same format as `wanted`. Undefined if there is none. */
   running(live: LiveState): string | undefined;
 }

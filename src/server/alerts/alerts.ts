@@ -25,7 +25,7 @@ export function raiseAlerts(watch: AlertSource, options: AlertOptions): () => Pr
     const known = alertsByCluster.get(state.name);
     if (event.kind !== 'removed' && state.isMine) {
       // Alerts are stored, and compared with the stored ones.
-      const problems = options.redactor.redactJson([...problemsOf(state), ...sourceProblems(watch, state)]);
+      const problems = options.redactor.redactForStorage([...problemsOf(state), ...sourceProblems(watch, state)]);
       return (known ?? open(state.name)).update(state, problems);
     }
     alertsByCluster.delete(state.name);

@@ -48,7 +48,7 @@ export function openWebhooks(host: Host, words: readonly string[]): readonly Web
         } catch (reason) {
           return { why: reason instanceof IchorError ? reason.message : 'its URL is not valid' };
         }
-        const { body, headers } = FORMATS[kind](host.redactor.redactJson(change));
+        const { body, headers } = FORMATS[kind](host.redactor.redactForStorage(change));
         const request = {
           method: 'POST',
           body,

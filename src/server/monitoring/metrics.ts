@@ -25,7 +25,7 @@ export function createMetrics(
   const add = (name: string, help: string, labelNames: readonly string[], samples: () => readonly Sample[]): void => {
     const collect = (): void => {
       metric.reset();
-      const unique = new Map(redactor.redactJson(samples()).map((sample) => [JSON.stringify(sample[1]), sample]));
+      const unique = new Map(redactor.redactForStorage(samples()).map((sample) => [JSON.stringify(sample[1]), sample]));
       for (const [value, labels = {}] of unique.values()) {
         const given = Object.entries(labels).flatMap(([label, text]) => (text === undefined ? [] : [[label, text]]));
         if (value !== undefined) metric.inc(Object.fromEntries(given), Number(value));

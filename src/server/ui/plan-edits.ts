@@ -12,6 +12,8 @@ import { nodeIn, valueOf, type NodeObservation } from '../../observe/facts/obser
 import { asWritten } from '../../observe/machine-config/as-written.ts';
 import { withContentShown, type ConfigDifference } from '../../observe/machine-config/diff.ts';
 import type { Difference, PlanView } from './model.ts';
+import { isOfImage } from '../../talos/settings/outside-config.ts';
+import { settingLabel } from '../../talos/settings/setting.ts';
 
 const MAX_LINES = 3;
 
@@ -49,7 +51,7 @@ export class PlanEdits {
       .filter(({ node, isInert }) => isInert !== true || !this.#steps.has(node))
       .map(({ node, why, differences }) => {
         // Name the differing extensions, which schematic ids alone do not show.
-        const ofImage = differences.some(({ document }) => document === 'image') ? this.#imageTexts(node) : [];
+        const ofImage = differences.some(isOfImage) ? this.#imageTexts(node) : [];
         return { node, why: [why, ...ofImage].join('; '), edits: this.#settings(node, differences) };
       });
     const all = [...changed, ...left].filter(({ edits }) => edits.length > 0);
@@ -99,9 +101,7 @@ export class PlanEdits {
     const { cluster, plan } = this.#input;
     const spec = cluster.nodes.find(({ name }) => name === node);
     // A version that the plan leaves alone is listed with its reason.
-    const isLeft = plan.differences.some(
-      (one) => one.node === node && one.differences.some(({ document }) => document === 'image'),
-    );
+    const isLeft = plan.differences.some((one) => one.node === node && one.differences.some(isOfImage));
     if (spec === undefined || reached.kind !== 'secure' || !this.#steps.has(node)) return [];
     const running = {
       talos: isLeft ? undefined : valueOf(facts.talos),
@@ -174,9 +174,9 @@ function linesText(lines: readonly string[]): string | undefined {
 
 /** The observer has already hidden the values that may be secret. */
 export function differenceOf(difference: ConfigDifference): Difference {
-  const { document, path, change, from, to } = withContentShown(difference);
+  const { change, from, to } = withContentShown(difference);
   return {
-    place: [document === 'v1alpha1' ? '' : document, path].join(' ').trim(),
+    place: settingLabel(difference),
     change,
     from,
     to,

@@ -1,8 +1,8 @@
 /** Checks the planner's table of change effects against Talos' own rule (up to 1.13) for which changes need a reboot. */
 import { expect, test } from 'vitest';
-import { effectOf } from '../../talos/change-effects.ts';
 import { documentTable, shapeOf, type DocumentTable, type TypeRef } from '../../talos/documents/tables.ts';
 import { needsReboot } from './reboot-rules.ts';
+import { effectOf } from '../../talos/settings/table.ts';
 
 const AT_ONCE = ['live', 'restart', 'network'];
 

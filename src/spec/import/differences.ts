@@ -4,9 +4,11 @@
  */
 import { isRecord } from '../../base/record.ts';
 import { documentName, withoutEmpty } from '../../talos/config-values.ts';
-import { isNameList, reasonOf, sameCard, sameEntries, sameSet, type RawDifference } from './difference-reasons.ts';
+import { reasonOf, sameCard, sameEntries, sameSet, type RawDifference } from './difference-reasons.ts';
 import { jsonText } from './draft.ts';
 import type { PlainMap } from './plain-yaml.ts';
+import { isWholeDocument, endsWithKey } from '../../talos/settings/setting.ts';
+import { CERTIFICATE_NAMES } from '../../talos/settings/rows/control-plane.ts';
 
 export interface ConfigDifference {
   readonly node: string;
@@ -70,23 +72,23 @@ function sorted(value: unknown): unknown {
   return Object.fromEntries(entries.map(([key, inner]) => [key, sorted(inner)]));
 }
 
-function isAnyCard({ path, was }: RawDifference): boolean {
-  return path.endsWith('.deviceSelector') && jsonText(was) === '{"physical":true}';
+function isAnyCard(found: RawDifference): boolean {
+  return endsWithKey(found, 'deviceSelector') && jsonText(found.was) === '{"physical":true}';
 }
 
 function compare(at: RawDifference, found: RawDifference[]): void {
   if (jsonText(at.was) === jsonText(at.is)) return;
   if (isRecord(at.was) && isRecord(at.is) && !sameCard(at.was, at.is) && !isAnyCard(at)) {
     for (const key of new Set([...Object.keys(at.was), ...Object.keys(at.is)])) {
-      const path = at.path === '' ? key : `${at.path}.${key}`;
+      const path = isWholeDocument(at) ? key : `${at.path}.${key}`;
       compare({ ...at, path, steps: [...at.steps, key], was: at.was[key], is: at.is[key] }, found);
     }
     return;
   }
-  if (isNameList(at.path) && sameSet(at.was, at.is)) return;
+  if (CERTIFICATE_NAMES.is(at) && sameSet(at.was, at.is)) return;
   const isReordered = sameEntries(at.was, at.is);
   if (
-    !isNameList(at.path) &&
+    !CERTIFICATE_NAMES.is(at) &&
     !isReordered &&
     Array.isArray(at.was) &&
     Array.isArray(at.is) &&

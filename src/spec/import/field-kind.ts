@@ -1,6 +1,7 @@
 /** Looks up the type of a machine config field. */
 import { NEWEST } from '../../catalog/versions.ts';
 import { documentTable, type DocumentTable, type TypeRef } from '../../talos/documents/tables.ts';
+import { parseDocument } from '../../talos/settings/setting.ts';
 
 export interface Field {
   /** The document that contains the field, such as `v1alpha1` or `LinkConfig/eth0`. */
@@ -13,7 +14,7 @@ export interface Field {
 export function fieldKind({ document, steps }: Field): 'string' | 'duration' | 'any' | 'other' {
   // Use the schema of the newest Talos minor, which still has the fields of older minors.
   const table = documentTable(NEWEST.minor);
-  const root = table.kinds.get(document.split('/')[0] ?? '')?.root;
+  const root = table.kinds.get(parseDocument(document).kind)?.root;
   const type = root === undefined ? undefined : typeAt(table, { kind: 'named', name: root }, steps);
   if (type === undefined || type.kind === 'any') return 'any';
   if (type.kind === 'scalar') return type.name === 'string' || type.name === 'duration' ? type.name : 'other';

@@ -6,6 +6,7 @@
 import { documentOf, type Document } from '../../talos/documents-text.ts';
 import { isRecord, valueAt } from '../patch-facts.ts';
 import { plainObject } from './machine-configs.ts';
+import { matchSettings, legacyField } from '../../talos/settings/setting.ts';
 
 const SWITCHES: readonly string[] = [
   'machine.kubelet.defaultRuntimeSeccompProfileEnabled',
@@ -26,7 +27,7 @@ export function isEquivalentToUnset(path: string, value: unknown): boolean {
   if (!isRecord(value)) return value === false && SWITCHES.includes(path);
   // Elsewhere an empty map may be a setting: `evictionHard: {}`.
   if (!SWITCHES.some((name) => name.startsWith(`${path}.`))) return false;
-  if (path === 'machine.features.kubePrism') return value['enabled'] === false;
+  if (matchSettings('machine.features.kubePrism').is(legacyField(path))) return value['enabled'] === false;
   return Object.entries(value).every(([key, inner]) => isEquivalentToUnset(`${path}.${key}`, inner));
 }
 

@@ -1,6 +1,6 @@
 /** Turns the settings that cluster file keys cannot express into patches, each written once for all machines that share it. */
 import { documentOf, type Document } from '../../talos/documents-text.ts';
-import { isBundleField } from '../../talos/documents/secret-fields.ts';
+import { isBundleField } from '../../talos/settings/secret-fields.ts';
 import { isRecord, valueAt } from '../patch-facts.ts';
 import { configChanges, patchesOf, type Change } from './config-patch.ts';
 import { isLong } from './long-patches.ts';
@@ -12,6 +12,7 @@ import { recordList } from './plain-yaml.ts';
 import { isControlledByKey, settingPathText, sharingScopeOf } from './settings.ts';
 import { patchYaml } from './talhelper/links.ts';
 import { STOCK_IMAGE } from './image-references.ts';
+import { isNestedWith } from '../../talos/settings/setting.ts';
 
 export interface ConfigComparison {
   /** The config rendered from the imported keys alone. */
@@ -34,21 +35,15 @@ export function remainingChanges({
   const differences = configDifferences('', original, rendered);
   const meansSame = ({ document, path }: Change): boolean => {
     const own = path.join('.');
-    const touched = differences.filter(
-      (one) => one.document === document && (isWithin(one.path, own) || isWithin(own, one.path)),
-    );
+    const touched = differences.filter((one) => isNestedWith(one, { document, path: own }));
     return touched.length > 0 && touched.every(({ isSameMeaning }) => isSameMeaning);
   };
   return configChanges(rendered, original).filter(
     (change) =>
       !meansSame(change) &&
       !overridesClusterFileKey(change) &&
-      (hasBundle || !isBundleField(change.document.split('/')[0] ?? '', change.path)),
+      (hasBundle || !isBundleField(change.document, change.path)),
   );
-}
-
-function isWithin(path: string, whole: string): boolean {
-  return whole === '' || path === whole || path.startsWith(`${whole}.`) || path.startsWith(`${whole}[`);
 }
 
 /** True if a patch with this change would permanently override `talos`, `kubernetes`, `image`, `install` or `certSANs`. */

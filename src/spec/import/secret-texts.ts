@@ -2,7 +2,7 @@
  * Finds secrets in a machine config fragment, so that an import never writes them to the cluster file. Searches the fields that Talos
  * marks as secret, and also service variables, files, manifests and URLs with credentials.
  */
-import { secretFieldsIn } from '../../talos/documents/secret-fields.ts';
+import { secretFieldsIn } from '../../talos/settings/secret-fields.ts';
 import { isRecord } from '../patch-facts.ts';
 import { asText, plainDocuments } from './plain-yaml.ts';
 import { isReferenceText, findSecretsByPattern, isSecretVariable, isSecretWord } from '../../base/secret-guesses.ts';

@@ -7,6 +7,7 @@ import { isRecord } from '../patch-facts.ts';
 import type { DraftPatch } from './draft.ts';
 import { plainObject } from './machine-configs.ts';
 import { plainDocuments } from './plain-yaml.ts';
+import { parseDocument } from '../../talos/settings/setting.ts';
 
 /** A document (`v1alpha1`, `Kind`, `Kind/name`) and the keys down to a value in it. */
 export interface SettingPath {
@@ -44,7 +45,7 @@ export function isControlledByKey(key: Key, place: SettingPath): boolean {
 }
 
 export function settingPathText({ document, path }: SettingPath): string {
-  const [kind = ''] = document.split('/');
+  const { kind } = parseDocument(document);
   return (kind === 'v1alpha1' ? path : [kind, ...path]).join('.');
 }
 

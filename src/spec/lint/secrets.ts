@@ -1,7 +1,7 @@
 /** Checks that the file uses references for secrets. A plaintext secret is an error, and is never shown. */
 import { addonInstallOptions } from '../../catalog/features/addon.ts';
 import { byRule } from '../../reference/rules/rules.ts';
-import { secretFieldsIn } from '../../talos/documents/secret-fields.ts';
+import { secretFieldsIn } from '../../talos/settings/secret-fields.ts';
 import type { Finding } from '../finding.ts';
 import { gitOpsOf } from '../gitops.ts';
 import type { Feature, NodeSpec } from '../model.ts';

@@ -1,14 +1,16 @@
 /** What outlives an edit of the machine config: a restart that completes it, or something that the node keeps until its next boot. */
-import type { Memory } from '../change-effects.ts';
+import type { Memory } from '../settings/row.ts';
 
 /** A change of one remembered value. */
 export interface Transition {
   readonly memory: Memory;
   /** Unique within the memory: `proc.sys.vm.nr_hugepages`, `eth0`. */
   readonly key: string;
-  /** Absent if the config does not set the value. One that may be secret is a digest. */
+  /** A keyed digest of the value. It is absent if the config does not set the value, and empty if the value is. */
   readonly from?: string;
   readonly to?: string;
+  /** The values themselves, where a consequence depends on them and they may be shown. */
+  readonly shown?: { readonly from?: string; readonly to?: string };
   /** The text of a kernel value before Talos first wrote it. Read only if the setting goes. */
   readonly original?: string;
   /** The kernel has not loaded the module, or has it built in. */

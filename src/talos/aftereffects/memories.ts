@@ -1,9 +1,8 @@
 /**
- * What each memory of `change-effects.ts` keeps of a setting. Sources: siderolabs/talos v1.14.1 internal/app/machined/pkg/controllers, named at
+ * Says what the kernel, a device or a program keeps of a setting after an edit. The table of settings names each setting's memory. Sources: siderolabs/talos v1.14.1 internal/app/machined/pkg/controllers, named at
  * each entry. The scenarios `laws` and `single-laws` hold them against real nodes.
  */
 import { optional } from '../../base/record.ts';
-import type { Memory } from '../change-effects.ts';
 import { listAt, mapAt, textAt, textsAt, valueAt } from '../effective/accessors.ts';
 import { documentsOf, type ConfigDocuments } from '../effective/documents.ts';
 import { effectiveConfig, type EffectiveConfig } from '../effective/effective-config.ts';
@@ -11,6 +10,8 @@ import { kernelValues } from '../effective/kernel-values.ts';
 import { describeSelector } from '../effective/links.ts';
 import { isSameSubject, type Aftereffect, type Consequence, type Transition } from './aftereffect.ts';
 import { kernelConsequences } from './kernel.ts';
+import type { Memory } from '../settings/row.ts';
+import { type Shown, type ValuePlace, showValue } from '../settings/shown.ts';
 
 export interface ReadConfig extends ConfigDocuments {
   readonly documents: readonly unknown[];
@@ -25,8 +26,8 @@ type Values = Iterable<readonly [key: string, value: string | undefined]>;
 
 interface Behaviour {
   values(config: ReadConfig): Values;
-  /** Its values may be secret. */
-  readonly isHidden?: true;
+  /** The setting whose visibility decides whether the consequences get a value. Without it, they get only its digest. */
+  placeOf?(key: string): Omit<ValuePlace, 'origin'>;
   /** Adds what only both configs tell, or drops a transition that changes nothing. */
   refine?(transition: Transition, before: ReadConfig, after: ReadConfig): Transition | undefined;
   /** `from` is the value that the node runs with. */
@@ -37,10 +38,13 @@ const NFS_FILE = 'nfsmount.conf';
 const HOST_RESOLVER = 'the resolver of the host';
 
 const BEHAVIOURS: Readonly<Record<Memory, Behaviour>> = {
-  kernel: { values: ({ documents }) => kernelValues(documents), consequences: kernelConsequences },
+  kernel: {
+    values: ({ documents }) => kernelValues(documents),
+    placeOf: (key) => ({ document: 'SysctlConfig', keys: ['params', key] }),
+    consequences: kernelConsequences,
+  },
   // Talos loads a module once, and never unloads it (runtime/kernel_module_spec.go).
   module: {
-    isHidden: true,
     values: ({ legacy, all }) =>
       [...listAt(legacy, 'machine', 'kernel', 'modules'), ...all('KernelModuleConfig')].map((one) => [
         (textAt(one, 'name') ?? '').replaceAll('-', '_'),
@@ -53,6 +57,7 @@ const BEHAVIOURS: Readonly<Record<Memory, Behaviour>> = {
   link: {
     values: ({ effective }) =>
       effective.links.map(({ selector, mtu }) => [describeSelector(selector), mtu?.toString()]),
+    placeOf: () => ({ document: 'LinkConfig', keys: ['mtu'] }),
     refine(transition, before, after) {
       const link = before.effective.links.find(({ selector }) => describeSelector(selector) === transition.key);
       if (link === undefined || transition.to !== undefined) return transition;
@@ -77,6 +82,7 @@ const BEHAVIOURS: Readonly<Record<Memory, Behaviour>> = {
           ),
         ),
       ),
+    placeOf: () => ({ document: 'EthernetConfig', keys: ['features'] }),
     consequences({ key, from, to }) {
       if (to !== undefined) return [];
       const [link, setting] = key.split(' ');
@@ -88,7 +94,6 @@ const BEHAVIOURS: Readonly<Record<Memory, Behaviour>> = {
   },
   // Talos runs the new rules on all devices, which undoes nothing (files/udev.go).
   udev: {
-    isHidden: true,
     values: ({ legacy, one }) =>
       [...textsAt(legacy, 'machine', 'udev', 'rules'), ...textsAt(one('UdevRulesConfig'), 'rules')].map((rule) => [
         rule,
@@ -98,7 +103,6 @@ const BEHAVIOURS: Readonly<Record<Memory, Behaviour>> = {
   },
   // Talos replaces the file, and the kubelet's mount keeps the old one (files/etcfile.go, system/services/kubelet.go).
   etcFile: {
-    isHidden: true,
     values: ({ all }) => all('EtcFileConfig').map((file) => [textAt(file, 'name') ?? '', JSON.stringify(file)]),
     refine: (transition, ...configs) =>
       configs.some(({ effective }) => effective.host.files.includes(`/etc/${transition.key}`))
@@ -118,6 +122,7 @@ const BEHAVIOURS: Readonly<Record<Memory, Behaviour>> = {
         ].join(', '),
       ],
     ],
+    placeOf: () => ({ document: 'ResolverConfig', keys: ['nameservers'] }),
     consequences: ({ key, from }) =>
       key === 'search domains'
         ? [podsKeep('running pods keep their old search domains')]
@@ -145,7 +150,6 @@ const BEHAVIOURS: Readonly<Record<Memory, Behaviour>> = {
           ],
   },
   containers: {
-    isHidden: true,
     values: ({ legacy, one }) => {
       const spec =
         valueAt(legacy, 'machine', 'baseRuntimeSpecOverrides') ?? one('CRIBaseRuntimeSpecConfig')['overrides'];
@@ -157,36 +161,57 @@ const BEHAVIOURS: Readonly<Record<Memory, Behaviour>> = {
 
 export const MEMORIES: readonly Memory[] = Object.keys(BEHAVIOURS).filter((name): name is Memory => name in BEHAVIOURS);
 
-/** The remembered values that differ between two configs. `hide` makes a digest. */
+/** The remembered values that differ between two configs. */
 export function transitionsOf(
   memory: Memory,
   [before, after]: readonly [ReadConfig, ReadConfig],
-  hide: (value: string) => string,
+  digest: (value: string) => string,
 ): readonly Transition[] {
   const behaviour = BEHAVIOURS[memory];
-  const [was, is] = [new Map(behaviour.values(before)), new Map(behaviour.values(after))];
-  const shown = (value: string | undefined): string | undefined => (value && behaviour.isHidden ? hide(value) : value);
-  return [...new Set([...was.keys(), ...is.keys()])].flatMap((key) => {
-    if (was.get(key) === is.get(key)) return [];
+  const earlier = new Map(behaviour.values(before));
+  const later = new Map(behaviour.values(after));
+
+  return [...new Set([...earlier.keys(), ...later.keys()])].flatMap((key) => {
+    const from = earlier.get(key);
+    const to = later.get(key);
+    if (from === to) return [];
+
+    const shown = {
+      ...optional('from', shownMemoryValue(memory, key, from)),
+      ...optional('to', shownMemoryValue(memory, key, to)),
+    };
     const transition = {
       memory,
-      key: memory === 'udev' ? hide(key) : key,
-      ...optional('from', shown(was.get(key))),
-      ...optional('to', shown(is.get(key))),
+      // A udev rule has no name, so the rule itself is its key.
+      key: memory === 'udev' ? digest(key) : key,
+      ...optional('from', from && digest(from)),
+      ...optional('to', to && digest(to)),
+      ...(behaviour.placeOf !== undefined && { shown }),
     };
+
     return (behaviour.refine === undefined ? transition : behaviour.refine(transition, before, after)) ?? [];
   });
 }
 
+/** Undefined if there is no value, or if the memory's consequences need none. */
+export function shownMemoryValue(memory: Memory, key: string, value: string | undefined): Shown | undefined {
+  const place = BEHAVIOURS[memory].placeOf?.(key);
+
+  return place === undefined || value === undefined ? undefined : showValue({ ...place, origin: 'node' }, value);
+}
+
 /** `earlier` are the aftereffects of this boot's earlier edits. An edit back to a value that the node has kept leaves nothing. */
 export function aftereffectsOf(transition: Transition, earlier: readonly Aftereffect[] = []): readonly Aftereffect[] {
+  const { from: _, shown, ...rest } = transition;
   const { memory, key, to } = transition;
-  const kept = earlier.find((one) => one.kind === 'stays' && isSameSubject(one, transition));
+
   // A module keeps its first parameters through any number of edits. Pods that started since have the value in between.
+  const kept = earlier.find((entry) => entry.kind === 'stays' && isSameSubject(entry, transition));
   const from = kept !== undefined && memory === 'module' ? kept.from : transition.from;
-  const { from: _, ...rest } = transition;
-  const values = { memory, key, ...optional('from', from), ...optional('to', to) };
-  return BEHAVIOURS[memory].consequences({ ...rest, ...values }).map((one) => ({ ...one, ...values }));
+  const digests = { memory, key, ...optional('from', from), ...optional('to', to) };
+
+  const consequences = BEHAVIOURS[memory].consequences({ ...rest, ...digests, ...shown });
+  return consequences.map((consequence) => ({ ...consequence, ...digests }));
 }
 
 function stays(text: string, instead?: string): Consequence {

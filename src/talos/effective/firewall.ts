@@ -15,11 +15,6 @@ export interface FirewallRule {
   readonly sources: readonly { readonly subnet: string; readonly except: string | undefined }[];
 }
 
-/** True for the name of one of these documents in a config diff. */
-export function isFirewallDocument(document: string): boolean {
-  return /^Network(Rule|DefaultAction)Config\b/.test(document);
-}
-
 export function effectiveFirewall({ one, all }: ConfigDocuments): EffectiveFirewall {
   return {
     blocks: textAt(one('NetworkDefaultActionConfig'), 'ingress') === 'block',

@@ -4,12 +4,13 @@ import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { parse, parseAllDocuments, stringify } from 'yaml';
 import { releaseWithTables } from '../../../src/catalog/versions.ts';
-import { isBundleField, secretFieldPaths } from '../../../src/talos/documents/secret-fields.ts';
 import { documentTable } from '../../../src/talos/documents/tables.ts';
 import { migrateConfig } from '../../../src/talos/migrate/migrate.ts';
 import { document, variedFile } from '../../support/checked.ts';
 import { CommandFolder, GENERATE_QUICKLY } from '../../support/cli-in-process.ts';
 import { isRecord } from '../../../src/base/record.ts';
+import { ROWS } from '../../../src/talos/settings/table.ts';
+import { nameOfSpelling } from '../../../src/talos/settings/setting.ts';
 
 const MOUNT =
   'machine: { kubelet: { extraMounts: [{ destination: /var/lib/x, type: bind, source: /var/lib/x, options: [bind] }] } }';
@@ -203,13 +204,11 @@ describe.each(['v1.13.9', 'v1.14.7'])('on Talos %s', (talos) => {
   );
 
   const { kinds } = documentTable(releaseWithTables(talos).minor);
-  const fields = secretFieldPaths().filter(
-    ({ kind, path }) =>
-      (kind === 'v1alpha1' || kinds.has(kind)) &&
-      !(isBundleField(kind, path) && /^(ca|id|\w+CAs?|clusterID|serviceAccount|config)$/.test(path.at(-1) ?? '')),
-  );
+  const fields = ROWS.filter(({ visibility }) => visibility === 'secret')
+    .flatMap(({ setting }) => setting.spellings.map(nameOfSpelling))
+    .filter(({ document }) => kinds.has(document));
 
-  test.each([...new Set(fields.map(({ kind, path }) => `${kind} ${path.join('.')}`))])(
+  test.each(fields.map(({ document, path }) => `${document} ${path}`))(
     'a canary in %s is in no output',
     async (field) => {
       const patch = JSON.stringify(patchWith(field));
@@ -252,9 +251,9 @@ const BESIDE: Record<string, object> = {
 
 function patchWith(field: string): object {
   const [kind = '', path = ''] = field
+    .replace('config.*.secret', 'config.resources.providers.secretbox.keys.secret')
     .replace('config.*.', 'config.registry.')
-    .replace('Encryption.*', 'Encryption.ephemeral')
-    .replace('**', 'resources.*.providers.*.secretbox.keys.*')
+    .replaceAll(/\b(interfaces|vlans|peers|keys|resources|providers)\./g, '$1.*.')
     .split(' ');
   const build = (holder: string, [step, ...rest]: readonly string[]): unknown => {
     if (step === undefined) return CANARY;

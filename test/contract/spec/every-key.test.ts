@@ -18,7 +18,6 @@ import { gitOpsOf } from '../../../src/spec/gitops.ts';
 import { hasErrors, loadCluster } from '../../../src/spec/load.ts';
 import type { Cluster } from '../../../src/spec/model.ts';
 import { manifestsOf, sampleOf, withSecrets } from '../../../src/spec/node-features.ts';
-import { effectOf } from '../../../src/talos/change-effects.ts';
 import { machineShape } from '../../../src/spec/schema/node.ts';
 import { silentContext } from '../../support/cli-in-process.ts';
 import {
@@ -34,6 +33,7 @@ import {
 } from '../../support/key-files.ts';
 import { SAMPLE_FILES } from '../../support/key-samples.ts';
 import type { Place } from '../../support/schema-walk.ts';
+import { effectOf } from '../../../src/talos/settings/table.ts';
 
 const bundle = await sampleBundle('v1.13.9', systemRandom);
 

@@ -1,6 +1,6 @@
 /** The report for an issue. It quotes no file and no config, and its only free text is that of failures and of the pod probe. */
 import { readFileSync } from 'node:fs';
-import { mayContainSecrets, replaceQuotedSecrets } from '../../../src/base/secret-guesses.ts';
+import { replaceQuotedSecrets } from '../../../src/base/secret-guesses.ts';
 import { isContainer } from '../../../src/catalog/platforms.ts';
 import { parseBundle } from '../../../src/secrets/bundle.ts';
 import { createRedactor, REDACTED, secretValuesOf } from '../../../src/secrets/redact.ts';
@@ -10,6 +10,8 @@ import { at } from '../shared/fields.ts';
 import type { BlankNode } from './guards.ts';
 import { SCENARIOS } from './scenarios.ts';
 import type { Progress, TestCluster } from './test-cluster.ts';
+import { isShownWhole } from '../../../src/talos/settings/shown.ts';
+import { LEGACY_KIND } from '../../../src/talos/settings/setting.ts';
 
 export function renderReport({ file, nodes, progress, outside }: TestCluster): string {
   const results = SCENARIOS.map(({ name }) => {
@@ -67,7 +69,9 @@ export async function readHardware({ node, witness }: BlankNode): Promise<string
 export function withoutSecrets(cluster: TestCluster, text: string): string {
   const inPatches = cluster.nodes
     .flatMap(({ patches }) => patches.flatMap((patch) => writtenObjects(patch.text)))
-    .flatMap(({ values }) => values.filter(({ path }) => path.some((key) => mayContainSecrets(key))));
+    .flatMap(({ values }) =>
+      values.filter(({ path }) => !isShownWhole({ document: LEGACY_KIND, keys: path.map(String), origin: 'file' }, '')),
+    );
   const bundle = parseBundle(readFileSync(cluster.path('secrets.yaml'), 'utf8'));
   const redactor = createRedactor([
     ...secretValuesOf(bundle),

@@ -1,8 +1,8 @@
-import { shownArgument } from '../../../observe/machine-config/redact.ts';
 import type { Rule } from '../../rule.ts';
 import { onNodes } from '../../search.ts';
 import { conditional } from '../../remedy.ts';
 import { isArgumentPending, pendingOn } from '../../pending-edits.ts';
+import { shownArgument } from '../../../talos/settings/shown.ts';
 
 export const kernelArgumentMissing: Rule = {
   id: 'kernel-argument-missing',

@@ -2,6 +2,7 @@ import { isTrue } from '../../../kubernetes/port.ts';
 import { conditional } from '../../remedy.ts';
 import type { Rule } from '../../rule.ts';
 import { onNodes } from '../../search.ts';
+import { HOSTNAME } from '../../../talos/settings/rows/network.ts';
 
 export const hostnameChanged: Rule = {
   id: 'hostname-changed',
@@ -13,7 +14,7 @@ export const hostnameChanged: Rule = {
   settings: [],
   remedy: [conditional('ichor apply'), ' renames the node back once you consent to that.'],
   find: onNodes(({ name, facts }, { kubernetes }) => {
-    const change = facts.config?.differences.find(({ path }) => /^(machine\.network\.)?hostname$/.test(path));
+    const change = facts.config?.differences.find(HOSTNAME.is);
     const [running, wanted] = [change?.from, change?.to].map((hostname) => hostname?.split('.')[0]);
     // After an edit of the file, no Node has the new name yet.
     const left = kubernetes?.nodes.find((node) => node.name === wanted);

@@ -1,9 +1,9 @@
-import { overlaps, placeOf } from '../../origin/match.ts';
 import { conditional } from '../../remedy.ts';
 import type { Evidence } from '../../evidence.ts';
 import type { Rule } from '../../rule.ts';
 import { namesOf, onCluster } from '../../search.ts';
 import { isReplaced } from './manifest-object-missing.ts';
+import { nameOfSpelling, overlapsSetting } from '../../../talos/settings/setting.ts';
 
 const SWITCHES = ['cluster.proxy.disabled', 'KubeProxyConfig.enabled'];
 
@@ -37,7 +37,7 @@ function isSwitchedOff({ nodes }: Evidence): boolean {
     ({ isControlPlane, config, facts }) =>
       isControlPlane &&
       config?.hasKubeProxy === false &&
-      facts.config?.differences.some((one) => SWITCHES.some((name) => overlaps(one, placeOf(name)))),
+      facts.config?.differences.some((one) => SWITCHES.some((name) => overlapsSetting(one, nameOfSpelling(name)))),
   );
 }
 

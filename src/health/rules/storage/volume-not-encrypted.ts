@@ -2,6 +2,7 @@ import { inspect } from '../../remedy.ts';
 import type { Rule } from '../../rule.ts';
 import { inFindings, onNodes } from '../../search.ts';
 import { pendingOn } from '../../pending-edits.ts';
+import { SYSTEM_VOLUMES, SYSTEM_DISK_ENCRYPTION, VOLUME_ENCRYPTION } from '../../../talos/settings/rows/storage.ts';
 
 const inDeclaredVolumes = onNodes(({ wanted, facts }) => ({
   evidence: (facts.volumes ?? [])
@@ -24,7 +25,7 @@ export const volumeNotEncrypted: Rule = {
     const others = inDeclaredVolumes(evidence, matches).filter(({ node }) => !refused.some((one) => one.node === node));
     return [...refused, ...others].flatMap((one) => {
       const isPending = pendingOn(evidence.pending, one.node ?? '').settings.some(
-        ({ document, path }) => /encryption/i.test(path) || (path === '' && document.startsWith('VolumeConfig/')),
+        (edit) => VOLUME_ENCRYPTION.has(edit) || SYSTEM_DISK_ENCRYPTION.has(edit) || SYSTEM_VOLUMES.is(edit),
       );
       // The plan can recreate this volume, so `change-pending` names the edit.
       if (isPending && others.includes(one)) return [];

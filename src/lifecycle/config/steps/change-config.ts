@@ -17,9 +17,7 @@ import {
 } from '../../../observe/facts/observation.ts';
 import type { ConfigDifference } from '../../../observe/machine-config/diff.ts';
 import { isImageOf, affectsTalosManifests } from '../../../observe/machine-config/kubernetes-images.ts';
-import { TAILSCALE_DOCUMENT } from '../../../observe/machine-config/tailscale-state.ts';
 import type { NodeSpec } from '../../../spec/model.ts';
-import { confirmingComponent } from '../../../talos/change-effects.ts';
 import { changeNode, renderedConfig, type OpenNode } from '../../core/step/change-node.ts';
 import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts';
 import { deadNodesLeftOut, isSafeBesideDeadNode } from '../dead-nodes.ts';
@@ -53,6 +51,11 @@ import { upgradeAwaitedBy } from '../component-settings.ts';
 import { sendPlannedChanges } from '../planned-changes.ts';
 import { splitRestarts } from '../split-restarts.ts';
 import { restartStuckKubelet } from '../stuck-api-server.ts';
+import { confirmingComponent } from '../../../talos/settings/table.ts';
+import { settingLabel } from '../../../talos/settings/setting.ts';
+import { KUBELET_DOCUMENT } from '../../../talos/settings/rows/kubelet.ts';
+import { TAILSCALE_SERVICE } from '../../../talos/settings/rows/host.ts';
+import { INSTALL_KERNEL_ARGUMENTS } from '../../../talos/settings/rows/storage.ts';
 
 export type ChangeStep = NodeStep<
   ConfigChanges & {
@@ -111,10 +114,7 @@ export const changeConfig = defineStep<ChangeStep>({
 function settles(step: ChangeStep, difference: ConfigDifference, { differences }: ConfigObservation): boolean {
   if (sends(step, difference)) return true;
   // Adding or removing the whole KubeletConfig document also moves the kubelet's image field.
-  return (
-    isImageOf('kubelet', difference) &&
-    differences.some((one) => one.document === 'KubeletConfig' && one.path === '' && sends(step, one))
-  );
+  return isImageOf('kubelet', difference) && differences.some((one) => KUBELET_DOCUMENT.is(one) && sends(step, one));
 }
 
 /** Changes the canary first, then each wave: control planes one by one, then workers. A mistake shows up on the first node. */
@@ -228,7 +228,7 @@ function isCompletedBy(kind: Restart, observed: NodeObservation, differences: re
 function isConfirmed(observed: NodeObservation, difference: ConfigDifference): boolean {
   if (aftereffectsAt(observed, [difference.place]).length > 0) return false;
   // Tailscale restarts, and keeps some of its settings all the same.
-  if (difference.document === TAILSCALE_DOCUMENT) return false;
+  if (TAILSCALE_SERVICE.has(difference)) return false;
   const component = confirmingComponent(difference);
   if (component === 'kernel') return difference.change !== 'removed';
   return component !== undefined || difference.effect?.kind === 'restart';
@@ -266,10 +266,10 @@ function appliesWithoutReboot(difference: ConfigDifference): boolean {
 export function addsOnlyExistingKernelArgs(
   { input }: Draft,
   observed: NodeObservation,
-  { path, change }: ConfigDifference,
+  difference: ConfigDifference,
 ): boolean {
   const wanted = input.images?.get(observed.node);
-  if (wanted === undefined || change !== 'added' || path !== 'machine.install.extraKernelArgs') return false;
+  if (wanted === undefined || difference.change !== 'added' || !INSTALL_KERNEL_ARGUMENTS.is(difference)) return false;
   const started = valueOf(observed.facts.kernelArgs)?.commandLine ?? [];
   const { kernelArgs = [] } = wanted;
   const hasAll = kernelArgs.length > 0 && kernelArgs.every((argument) => started.includes(argument));
@@ -371,8 +371,10 @@ function laggingSettingsOf(
   if (config?.kind !== 'read') return lagging;
   const sent = config.value.differences.filter((difference) => sends(step, difference));
   return lagging.filter(({ parameter, overriddenPath }) =>
-    sent.some(({ path, to = '' }) =>
-      parameter === undefined ? path === overriddenPath : path.includes(parameter) || to.includes(parameter),
+    sent.some((difference) =>
+      parameter === undefined
+        ? difference.path === overriddenPath
+        : `${settingLabel(difference)} ${difference.to}`.includes(parameter),
     ),
   );
 }

@@ -27,6 +27,13 @@ import type { StepContext } from '../../core/step/step-context.ts';
 import { defineStep, done, due, GO, pending, wait, type Admission, type Judgement } from '../../core/step/step-kind.ts';
 import type { NodeStep, Texts } from '../../core/step/step.ts';
 import { nodeImageDrift } from '../../core/plan/image-drift.ts';
+import {
+  type SettingName,
+  isWithinSetting,
+  isWholeDocument,
+  isSameSetting,
+  settingLabel,
+} from '../../../talos/settings/setting.ts';
 
 type MatchStep = NodeStep<{ needs: Texts; leftovers: Texts; gone: Texts }>;
 
@@ -204,9 +211,7 @@ function isRemovableLeftover(
   const present = (running(observed).extensions ?? []).map(shortName);
   return (
     leftover.extensions.some((name) => present.includes(name)) ||
-    differences.some(
-      (one) => one.document === leftover.document && one.path.startsWith(leftover.path) && one.mayGo === true,
-    )
+    differences.some((one) => isWithinSetting(one, leftover) && one.mayGo === true)
   );
 }
 
@@ -218,27 +223,19 @@ function running({ facts }: NodeObservation): Pick<WantedImage, 'extensions'> {
 /** True for a difference that `match-image`, an upgrade or the next boot resolves. */
 export function isImageRelated(config: ConfigObservation, difference: ConfigDifference): boolean {
   const { lacks = [], leftovers = [] } = config;
-  return (
-    lacks.some(({ document, path }) => document === difference.document && isWithin(difference.path, path)) ||
-    leftovers.some(({ document, path }) => document === difference.document && difference.path.startsWith(path))
-  );
-}
+  // A lacking document stands only for itself, and not for a setting of a document with that name.
+  const isLacking = (lack: SettingName): boolean =>
+    isWholeDocument(lack) ? isSameSetting(difference, lack) : isWithinSetting(difference, lack);
 
-function isWithin(path: string, whole: string): boolean {
-  return path === whole || path.startsWith(`${whole}.`) || path.startsWith(`${whole}[`);
+  return lacks.some(isLacking) || leftovers.some((leftover) => isWithinSetting(difference, leftover));
 }
 
 /** Display names of the config that the image needs and the node lacks: `ExtensionServiceConfig/tailscale`, `machine.kubelet.nodeIP`. */
 export function neededNames(config: ConfigObservation | undefined): readonly string[] {
-  return [...new Set((config?.lacks ?? []).map(neededName))];
+  return [...new Set((config?.lacks ?? []).map((lack) => settingLabel(lack)))];
 }
 
 /** How a step's outcome lists a setting that the node's image needs. */
 export function needText(name: string): string {
   return `add the config for ${name}`;
-}
-
-export function neededName({ document, path }: { readonly document: string; readonly path: string }): string {
-  if (path === '') return document;
-  return document === 'v1alpha1' ? path : `${document} ${path}`;
 }

@@ -11,7 +11,6 @@ import { nodeIn, valueOf, type NodeObservation, type Observation } from '../../.
 import { canonicalConfig } from '../../../observe/machine-config/canonical.ts';
 import type { ConfigDifference } from '../../../observe/machine-config/diff.ts';
 import { isEtcdSubnetChange } from '../../../observe/machine-config/etcd-subnets.ts';
-import { SECRET } from '../../../observe/machine-config/redact.ts';
 import { hostOfUrl, passesSubnetFilter } from '../../../spec/ip.ts';
 import type { NodeSpec } from '../../../spec/model.ts';
 import { readStoredMachineConfig } from '../../../talos-api/resources/machine-config.ts';
@@ -51,6 +50,7 @@ import { completesControlPlane } from '../../core/step/later-rounds.ts';
 import { asWritten } from '../../../observe/machine-config/as-written.ts';
 import { missingFiles } from '../component-settings.ts';
 import { reservationObstacles } from '../kubelet-reservations.ts';
+import { SECRET } from '../../../talos/settings/shown.ts';
 
 type RebootStep = NodeStep<
   ConfigChanges & RecoveryArguments & { peerSubnets?: Texts; mends?: true; wasVoter?: boolean; drain?: boolean }

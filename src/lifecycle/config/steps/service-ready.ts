@@ -6,13 +6,14 @@ import { shellWord } from '../../../base/shell-word.ts';
 import type { NodeSpec } from '../../../spec/model.ts';
 import { registeredNode } from '../../../observe/facts/kubernetes-nodes.ts';
 import { nodeIn, type NodeObservation, type Observation } from '../../../observe/facts/observation.ts';
-import { diffConfigs, isWithinPath, type ConfigDifference } from '../../../observe/machine-config/diff.ts';
+import { diffConfigs, type ConfigDifference } from '../../../observe/machine-config/diff.ts';
 import { configOf, wasPlanned, type Draft } from '../../core/step/draft.ts';
 import { ESTIMATES_MS } from '../../core/step/estimates.ts';
 import { laggingComponents } from '../../../observe/facts/not-in-effect.ts';
 import { defineStep, faulty, pending, type Judgement } from '../../core/step/step-kind.ts';
 import type { NodeStep } from '../../core/step/step.ts';
 import { RESTART_FACTS, steadinessOf } from '../../core/step/restarts.ts';
+import { isNestedWith } from '../../../talos/settings/setting.ts';
 
 type ServiceStep = NodeStep<{ service: string }>;
 
@@ -77,11 +78,7 @@ function hasSameSetting(draft: Draft, failing: FailingService, { node, differenc
   const changes = differences.filter(({ effect }) => effect?.services?.includes(failing.service) === true);
   if (changes.length === 0 || failing.node === node.name) return false;
   const configDiff = diffConfigs(configOf(draft, failing.node), configOf(draft, node.name));
-  return changes.some((change) => !configDiff.some((other) => pathsOverlap(change, other)));
-}
-
-function pathsOverlap(one: ConfigDifference, other: ConfigDifference): boolean {
-  return one.document === other.document && (isWithinPath(one.path, other.path) || isWithinPath(other.path, one.path));
+  return changes.some((change) => !configDiff.some((other) => isNestedWith(change, other)));
 }
 
 function judge(step: ServiceStep, observation: Observation): Judgement {

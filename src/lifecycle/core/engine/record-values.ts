@@ -12,9 +12,9 @@ import {
 } from '../../../observe/machine-config/applied-values.ts';
 import { settingValuesIn } from '../../../observe/machine-config/diff.ts';
 import type { Digest } from '../../../observe/machine-config/digest.ts';
-import { shownArgument } from '../../../observe/machine-config/redact.ts';
 import { nodeImageDrift } from '../plan/image-drift.ts';
 import { imageValue, isInstallerChange } from '../plan/pending-image.ts';
+import { shownArgument } from '../../../talos/settings/shown.ts';
 
 export interface ValuesInput {
   readonly seen: NodeObservation;

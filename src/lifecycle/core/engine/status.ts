@@ -21,11 +21,11 @@ import type { GatherOptions } from '../../../health/gather/gather.ts';
 import type { ProbeResult } from '../../../health/object-evidence.ts';
 import { causeText, probeCauseOf, runCausesOf, type RunCauses } from '../../../health/run-causes.ts';
 import { DOCTOR_SOURCES } from '../../../health/sources.ts';
-import { SECRET } from '../../../observe/machine-config/redact.ts';
 import type { ProbeCause } from '../step/step-context.ts';
 import type { Plan } from '../plan/plan.ts';
 import { Diagnoses } from './diagnoses.ts';
 import { followHealthWait } from './health-wait.ts';
+import { SECRET } from '../../../talos/settings/shown.ts';
 
 export interface StatusDeps extends ObserverDeps, Pick<VerifyDeps, 'images' | 'minPauseMs'> {
   /** Finds which API server answers at an address; absent if load balancers are not checked. */

@@ -4,9 +4,10 @@ import { enclosingIds } from '../../../observe/machine-config/applied-settings.t
 import type { AppliedValues } from '../../../observe/machine-config/applied-values.ts';
 import { settingValuesIn, type ConfigDifference } from '../../../observe/machine-config/diff.ts';
 import { comparedForm } from '../../../observe/machine-config/compared-form.ts';
-import { SECRET } from '../../../observe/machine-config/redact.ts';
 import type { ObserverDeps } from '../../../observe/observer/cluster-observer.ts';
-import { SUCCESSORS } from '../../../talos/migrate/successors.ts';
+import { SUCCESSORS } from '../../../talos/settings/successors.ts';
+import { SECRET } from '../../../talos/settings/shown.ts';
+import { parseDocument } from '../../../talos/settings/setting.ts';
 
 export interface EditSource extends Pick<ObserverDeps, 'rendered' | 'digest'> {
   /** The configs have samples for their secrets, so a value that differs may be no edit. */
@@ -29,7 +30,7 @@ export function editedSettings(
   const known = new Set([...new Set(values.flatMap(([id]) => (applied.has(id) ? enclosingIds(id) : [])))].map(digest));
   // The record names the settings of a rewritten config by their older fields.
   const isRenamed = (document: string): boolean =>
-    config?.isRewritten === true && SUCCESSORS.some(({ kind }) => kind === document.split('/')[0]);
+    config?.isRewritten === true && SUCCESSORS.some(({ kind }) => kind === parseDocument(document).kind);
   return settings.filter(({ change, document, place = '', to }) => {
     if (change === 'changed') return changed.has(place) && !(hasSamples && to?.includes(SECRET) !== false);
     return change === 'removed' || !(known.has(place) || isRenamed(document));

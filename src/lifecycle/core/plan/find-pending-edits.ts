@@ -18,6 +18,7 @@ import { isEmpty, type Plan } from './plan.ts';
 import { imageFaults, imageValue, isImageNew, isInstallerChange } from './pending-image.ts';
 import { AppliedValues, IMAGE_ID } from '../../../observe/machine-config/applied-values.ts';
 import { recordedName } from '../../../observe/observer/former-settings.ts';
+import { isWholeDocument } from '../../../talos/settings/setting.ts';
 
 export interface PendingInput extends EditSource {
   readonly cluster: Cluster;
@@ -134,7 +135,7 @@ function describeNodeChanges(nodes: readonly PendingOnNode[], { plan, hasSamples
         !isKubernetesImage(one) &&
         !isInstallerChange(one) &&
         !(isRefused && /VolumeConfig\/|systemDiskEncryption/.test(`${one.document} ${one.path}`)) &&
-        (!hasSamples || (one.path === '' && one.change !== 'changed')),
+        (!hasSamples || (isWholeDocument(one) && one.change !== 'changed')),
     );
     return [hasNewImage ? 'a new image' : '', settingsText(own)].flatMap((text) => (text === '' ? [] : { name, text }));
   });

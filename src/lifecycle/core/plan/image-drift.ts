@@ -8,7 +8,9 @@ import {
 } from '../../../images/drift.ts';
 import type { ConfigDifference } from '../../../observe/machine-config/diff.ts';
 import { valueOf, type NodeObservation } from '../../../observe/facts/observation.ts';
-import { shownArgument } from '../../../observe/machine-config/redact.ts';
+import { shownArgument } from '../../../talos/settings/shown.ts';
+import { isWholeDocument } from '../../../talos/settings/setting.ts';
+import { INSTALLER_IMAGE } from '../../../talos/settings/rows/storage.ts';
 
 export type NodeImageDrift =
   | { readonly kind: 'same' }
@@ -112,6 +114,6 @@ export function lackedArguments({ facts }: NodeObservation, wanted: WantedImage)
 function namesInstaller({ facts }: NodeObservation): boolean {
   const config = valueOf(facts.config);
   return (
-    config !== undefined && !config.differences.some(({ path }) => /(^|\.)(install|installer)\.?(image)?$/.test(path))
+    config !== undefined && !config.differences.some((one) => !isWholeDocument(one) && INSTALLER_IMAGE.overlaps(one))
   );
 }

@@ -11,6 +11,7 @@ import {
 } from '../../../observe/machine-config/applied-values.ts';
 import type { ConfigDifference } from '../../../observe/machine-config/diff.ts';
 import { lackedArguments, lackedExtensions, nodeImageDrift } from './image-drift.ts';
+import { INSTALLER_IMAGE } from '../../../talos/settings/rows/storage.ts';
 
 /** What the record keeps of an image. A schematic is the same in every Talos version. */
 export function imageValue(image: WantedImage): string {
@@ -30,8 +31,8 @@ export function isImageNew(seen: NodeObservation, wanted: WantedImage): boolean 
   return !isNamed && image.drift.reasons.some(({ kind }) => kind === 'schematic');
 }
 
-export function isInstallerChange({ path }: ConfigDifference): boolean {
-  return /\b(install|installer)\.image$/.test(path);
+export function isInstallerChange(difference: ConfigDifference): boolean {
+  return INSTALLER_IMAGE.is(difference);
 }
 
 /** Where the node differs both from the file and from the image that was applied. */

@@ -9,6 +9,8 @@ import type { ConfigDifference } from '../../../observe/machine-config/diff.ts';
 import { isKubernetesImage } from '../../../observe/machine-config/kubernetes-images.ts';
 import { withoutNodeName } from '../step/outcome.ts';
 import type { LeftStep } from './plan.ts';
+import { isOfTalosVersion, isNotInEffect } from '../../../talos/settings/outside-config.ts';
+import { settingLabel, sectionOfSetting } from '../../../talos/settings/setting.ts';
 
 const MAX_NAMES = 3;
 
@@ -44,18 +46,17 @@ export function skippedStepReasons(left: readonly LeftStep[]): readonly string[]
 }
 
 function versionsText(difference: ConfigDifference): string | undefined {
-  const { document, path, from = '', to = '' } = difference;
-  if (document === 'image' && path === 'version') return `Talos ${from} -> ${to}`;
+  const { from = '', to = '' } = difference;
+  if (isOfTalosVersion(difference)) return `Talos ${from} -> ${to}`;
   if (!isKubernetesImage(difference)) return undefined;
   const [running, wanted] = [imageVersion(from), imageVersion(to)];
   return running && wanted && running !== wanted ? `Kubernetes ${running} -> ${wanted}` : undefined;
 }
 
-function settingName({ document, path }: ConfigDifference): string {
-  return ['v1alpha1', 'running'].includes(document) ? path : `${document} ${path}`.trim();
+function settingName(difference: ConfigDifference): string {
+  return isNotInEffect(difference) ? difference.path : settingLabel(difference);
 }
 
-function sectionOf({ document, path }: ConfigDifference): string {
-  if (document === 'running') return path;
-  return document === 'v1alpha1' ? path.split(/[.[]/, 2).join('.') : document.replace(/\/.*/, '');
+function sectionOf(difference: ConfigDifference): string {
+  return isNotInEffect(difference) ? difference.path : sectionOfSetting(difference);
 }

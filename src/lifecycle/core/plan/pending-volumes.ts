@@ -10,6 +10,7 @@ import type { PlanInput } from '../step/draft.ts';
 import { kindOf, traitsOf } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
 import type { Plan } from './plan.ts';
+import { VOLUME_TYPE } from '../../../talos/settings/rows/storage.ts';
 
 export function withPendingVolumes(plan: Plan, input: PlanInput, appliesFile: boolean): Plan {
   const found = input.observation.nodes.flatMap((observed) => {
@@ -26,7 +27,7 @@ function findingsOn(observed: NodeObservation, config: string, steps: readonly S
   if (running === undefined) return [];
   const stops = steps.filter(({ impact }) => ['reboot', 'upgrade', 'resize'].includes(impact)).map(({ id }) => id);
   const corrected = running.differences.filter(
-    (one) => one.path === 'volumeType' && steps.some((step) => kindOf(step).settles?.(step, one, running)),
+    (one) => VOLUME_TYPE.is(one) && steps.some((step) => kindOf(step).settles?.(step, one, running)),
   );
   return declaredVolumes(config).flatMap((volume) => {
     const pending = pendingType(observed, volume);

@@ -3,7 +3,6 @@ import { IchorError } from '../../../base/errors.ts';
 import { fieldsOf } from '../../../base/record.ts';
 import { cleanPath } from '../../../kubernetes/drain/pods.ts';
 import { nodeIn, valueOf } from '../../../observe/facts/observation.ts';
-import { isWithinPath } from '../../../observe/machine-config/diff.ts';
 import { configOf } from '../../../render/configured.ts';
 import { configValues } from '../../../talos/config-values.ts';
 import { openNode } from '../step/change-node.ts';
@@ -12,6 +11,9 @@ import type { StepContext } from '../step/step-context.ts';
 import { sends } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
 import type { Place } from './claim-places.ts';
+import { type SettingName, nameOfSpelling, isSameSetting } from '../../../talos/settings/setting.ts';
+import { KUBELET_MOUNTS } from '../../../talos/settings/rows/kubelet.ts';
+import { MACHINE_DISKS } from '../../../talos/settings/rows/storage.ts';
 
 export interface ChangedMount extends Place {
   /** Follows "the data": `is unmounted`. */
@@ -22,12 +24,10 @@ export interface ChangedMount extends Place {
 
 interface Mount {
   /** The entry of the config that declares it: `machine.disks[0]`. */
-  readonly setting: string;
+  readonly setting: SettingName;
   readonly source: string;
   readonly path: string;
 }
-
-const [DISKS, EXTRA_MOUNTS] = ['machine.disks', 'machine.kubelet.extraMounts'];
 
 /** Calls the node only if the step sends such a setting. */
 export async function readConfiguredMounts(
@@ -37,18 +37,18 @@ export async function readConfiguredMounts(
   const { cluster, observation } = access;
   const [spec, seen] = [cluster.nodes.find(({ name }) => name === step.node), nodeIn(observation, step.node ?? '')];
   const differences = (seen && valueOf(seen.facts.config))?.differences ?? [];
-  const sent = [DISKS, EXTRA_MOUNTS].filter((list) =>
-    differences.some((one) => isWithinPath(one.path, list) && sends(step, one)),
+  const sent = [MACHINE_DISKS, KUBELET_MOUNTS].filter((list) =>
+    differences.some((one) => list.has(one) && sends(step, one)),
   );
   if (spec === undefined || sent.length === 0) return [];
   const node = await openNode(spec.name, access);
   if (node === undefined) throw new IchorError('unreachable', `${spec.name} does not answer`);
   const mountsIn = (documents: readonly unknown[] = []): readonly Mount[] =>
-    documents.flatMap(mountsOf).filter(({ setting }) => sent.some((list) => isWithinPath(setting, list)));
+    documents.flatMap(mountsOf).filter(({ setting }) => sent.some((list) => list.has(setting)));
   const running = mountsIn(configValues(await readRunningConfig(node)));
   const wanted = mountsIn(configOf(cluster, spec)?.documents?.());
   const stays = ({ setting }: Mount): boolean =>
-    differences.some((one) => one.path === setting && one.change === 'removed' && !sends(step, one));
+    differences.some((one) => isSameSetting(one, setting) && one.change === 'removed' && !sends(step, one));
   const gone = missingFrom(wanted, running).filter((mount) => !stays(mount));
   // A folder that is bound to its own path shows the kubelet what pods have had there all along.
   const added = missingFrom(running, wanted).filter(({ source, path }) => source !== path);
@@ -72,8 +72,8 @@ function isBoundAnyway({ source, path }: Mount, wanted: readonly Mount[]): boole
 
 function changeOf({ setting, path }: Mount, isGone: boolean): ChangedMount {
   const place = { has: (other: string): boolean => `${other}/`.startsWith(`${path}/`), mounts: [path] };
-  if (isWithinPath(setting, DISKS))
-    return { ...place, fate: `is ${isGone ? 'unmounted' : 'hidden'} by the change of \`${DISKS}\`` };
+  if (MACHINE_DISKS.has(setting))
+    return { ...place, fate: `is ${isGone ? 'unmounted' : 'hidden'} by the change of \`machine.disks\`` };
   return { ...place, fate: "is out of the kubelet's reach after the change of `extraMounts`", isOfKubelet: true };
 }
 
@@ -82,17 +82,17 @@ function mountsOf(document: unknown): readonly Mount[] {
   return [
     ...entriesOf(machine['disks']).flatMap(({ device, partitions }, index) =>
       entriesOf(partitions).map(({ mountpoint }, number) => ({
-        setting: `${DISKS}[${index}]`,
+        setting: nameOfSpelling(`machine.disks[${index}]`),
         source: `${pathOf(device)} ${number}`,
         path: pathOf(mountpoint),
       })),
     ),
     ...entriesOf(fieldsOf(machine['kubelet'])['extraMounts']).map(({ source, destination }, index) => ({
-      setting: `${EXTRA_MOUNTS}[${index}]`,
+      setting: nameOfSpelling(`machine.kubelet.extraMounts[${index}]`),
       source: pathOf(source),
       path: pathOf(destination),
     })),
-  ].filter(({ path }) => path !== '');
+  ].filter(({ path: mountPath }) => mountPath !== '');
 }
 
 function entriesOf(list: unknown): readonly ReturnType<typeof fieldsOf>[] {

@@ -2,10 +2,11 @@
 import type { AddonObservation } from '../../../kubernetes/addons/observe.ts';
 import { triesConfig } from '../../../observe/facts/config-trial.ts';
 import { nodeIn, valueOf, type ConfigObservation, type Observation } from '../../../observe/facts/observation.ts';
-import { isWithinPath, type ConfigDifference } from '../../../observe/machine-config/diff.ts';
+import type { ConfigDifference } from '../../../observe/machine-config/diff.ts';
 import { kindOf, sends, traitsOf } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
-import { SECRET } from '../../../observe/machine-config/redact.ts';
+import { SECRET } from '../../../talos/settings/shown.ts';
+import { overlapsSetting, outermostList } from '../../../talos/settings/setting.ts';
 
 export interface Observations {
   readonly approved: Observation;
@@ -15,10 +16,9 @@ export interface Observations {
 /** The differences that the step resolves, and that its node did not have at the approval. A change of a list may change the rest of it. */
 export function newDifferences(step: Step, { approved, now }: Observations): readonly ConfigDifference[] {
   const known = configOf(step, approved)?.differences ?? [];
-  const settingOf = ({ path }: ConfigDifference): string => path.replace(/\[.*/, '');
-  const overlap = (one: ConfigDifference, other: ConfigDifference): boolean =>
-    one.document === other.document &&
-    (isWithinPath(settingOf(one), settingOf(other)) || isWithinPath(settingOf(other), settingOf(one)));
+  const overlap = (difference: ConfigDifference, other: ConfigDifference): boolean =>
+    overlapsSetting(outermostList(difference), outermostList(other));
+
   return (configOf(step, now)?.differences ?? []).filter(
     (one) => sends(step, one) && !known.some((other) => overlap(one, other)),
   );

@@ -20,6 +20,7 @@ import {
   confirmText,
 } from '../consent/consent.ts';
 import type { Fleet, MachineSpec } from '../../../observe/facts/machine-spec.ts';
+import { digestedForm } from '../../../observe/machine-config/digested-form.ts';
 
 export interface Draft {
   readonly input: PlanInput;
@@ -137,11 +138,13 @@ function digestedValue({ facts }: NodeObservation, name: FactName): unknown {
       leftObjects: _o,
       ...earlier
     } = facts.config.value;
-    const { differences, unwantedStored, wantedStored } = earlier;
-    const summaries = (all: readonly ConfigDifference[] | undefined) => all?.map(({ content: ___, ...one }) => one);
+    const { differences, lacks, unwantedStored, wantedStored } = earlier;
+    const summaries = (all: readonly ConfigDifference[] | undefined) =>
+      all?.map(digestedForm).map(({ content: _content, ...summary }) => summary);
     return {
       ...earlier,
       differences: summaries(differences),
+      ...optional('lacks', summaries(lacks)),
       ...optional('unwantedStored', summaries(unwantedStored)),
       ...optional('wantedStored', summaries(wantedStored)),
     };

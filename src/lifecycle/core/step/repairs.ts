@@ -9,6 +9,7 @@ import { laggingComponents } from '../../../observe/facts/not-in-effect.ts';
 import type { Step } from './step.ts';
 import { traitsOf } from './step-kind.ts';
 import { isStoppedKubelet } from '../../../observe/symptoms/services.ts';
+import { ETCD } from '../../../talos/settings/rows/control-plane.ts';
 
 /** True if the node is in a stage in which Talos accepts a config. That includes `booting`, where a node stays if its services cannot start. */
 export function acceptsConfigChanges({ facts }: NodeObservation): boolean {
@@ -27,7 +28,8 @@ export function hasFailingEtcd(observed: NodeObservation): boolean {
 }
 
 /** True if this difference may be causing a fault on the node. */
-export function mayRepair(observed: NodeObservation, { path, effect }: ConfigDifference): boolean {
+export function mayRepair(observed: NodeObservation, difference: ConfigDifference): boolean {
+  const { effect } = difference;
   const { stage, mayFallBack } = observed.facts;
   // A reboot would undo an upgrade that is in its first boot.
   if (effect?.kind === 'reboot' && valueOf(mayFallBack) === true) return false;
@@ -38,7 +40,7 @@ export function mayRepair(observed: NodeObservation, { path, effect }: ConfigDif
   const node = valueOf(observed.facts.kubernetesNode);
   if (effect?.kind === 'network' && !hasEtcd(observed) && node?.ready === false && !node.waitsForCni) return true;
   const isEtcdUnhealthy = hasFailingEtcd(observed) && !hasLostLeader(observed);
-  if (path.startsWith('cluster.etcd')) return isEtcdUnhealthy || etcdAlarms({ nodes: [observed] }).includes('NOSPACE');
+  if (ETCD.has(difference)) return isEtcdUnhealthy || etcdAlarms({ nodes: [observed] }).includes('NOSPACE');
   return effect?.kind !== 'live' && (isEtcdUnhealthy || failing.some((name) => name.startsWith('kube')));
 }
 

@@ -50,6 +50,8 @@ export interface StepTools {
   readonly rendered: ReadonlyMap<string, WantedConfig>;
   /** The observer's digest function, which lets a step find the settings that the plan names by digest. */
   readonly digest: Digest;
+  /** Removes secrets, and values that are only for the screen, from what a step writes into the cluster for Ichor itself. */
+  readonly redactRecord: <T>(value: T) => T;
   readonly confirmed: Confirmed;
   /** `--reboot-mode`, which overrides each node's own mode. */
   readonly rebootMode?: RebootMode | undefined;

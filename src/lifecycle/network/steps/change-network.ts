@@ -12,7 +12,6 @@ import { nodesInRolloutOrder } from '../../../observe/facts/node-turns.ts';
 import { nodeIn, valueOf, type NodeObservation, type Observation } from '../../../observe/facts/observation.ts';
 import type { ConfigDifference } from '../../../observe/machine-config/diff.ts';
 import type { NodeSpec } from '../../../spec/model.ts';
-import { isFirewallDocument } from '../../../talos/effective/firewall.ts';
 import {
   changeText,
   consentedUnknownChanges,
@@ -46,6 +45,7 @@ import { leaveAliases, returnToAliases } from '../dropped-aliases.ts';
 import { etcdOpenings } from '../etcd-openings.ts';
 import { notePathsBeforeFirewall } from '../firewall-test.ts';
 import { keepTriedConfig } from '../try-config.ts';
+import { FIREWALL } from '../../../talos/settings/rows/network.ts';
 
 type NetworkStep = NodeStep<ConfigChanges & RecoveryArguments & { mends?: true; hasUnknown?: true }>;
 
@@ -222,7 +222,7 @@ async function run(step: NetworkStep, context: StepContext, node: OpenNode): Pro
   const nodeName = isRepair(step) ? undefined : nodeNameOf(seen);
   if (triesConfig(seen)) return keepTriedConfig(node.name, context, { nodeName, staysInPlace: true });
   const { differences = [] } = (seen && valueOf(seen.facts.config)) ?? {};
-  if (nodeName !== undefined && differences.some((one) => isFirewallDocument(one.document) && sends(step, one)))
+  if (nodeName !== undefined && differences.some((one) => FIREWALL.has(one) && sends(step, one)))
     await notePathsBeforeFirewall(node.name, context);
   return tryNetwork(step, context, node);
 }

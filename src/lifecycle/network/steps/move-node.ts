@@ -152,8 +152,7 @@ function subnetChanges({ facts }: NodeObservation): readonly ConfigDifference[] 
   const config = valueOf(facts.config);
   if (config === undefined) return [];
   return config.differences.filter(
-    (difference) =>
-      SUBNETS.test(difference.path) && difference.effect?.kind !== 'network' && isSendable(difference, config),
+    (difference) => SUBNETS.has(difference) && difference.effect?.kind !== 'network' && isSendable(difference, config),
   );
 }
 

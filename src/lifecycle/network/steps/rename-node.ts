@@ -38,6 +38,7 @@ import type { ConfigChanges, NodeStep } from '../../core/step/step.ts';
 import { completesControlPlane } from '../../core/step/later-rounds.ts';
 import { boundToName } from '../bound-to-name.ts';
 import { bootText, type BootChanges } from '../shared-reboot.ts';
+import { HOSTNAME_SOURCES } from '../../../talos/settings/rows/network.ts';
 
 type RenameStep = NodeStep<ConfigChanges & BootChanges & RecoveryArguments & { from: string }>;
 
@@ -122,11 +123,9 @@ function planNode(draft: Draft, { node, observed, from, changes }: PendingRename
   });
 }
 
-const NAME = /^(?:machine\.network\.hostname|machine\.features\.stableHostname)$/;
-
 function nameChanges({ facts }: NodeObservation): readonly ConfigDifference[] {
   return (valueOf(facts.config)?.differences ?? []).filter(
-    ({ document, path, isInert }) => isInert !== true && (document === 'HostnameConfig' || NAME.test(path)),
+    (difference) => difference.isInert !== true && HOSTNAME_SOURCES.has(difference),
   );
 }
 

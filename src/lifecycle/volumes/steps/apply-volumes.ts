@@ -14,6 +14,8 @@ import { nodeIn, valueOf, type Observation } from '../../../observe/facts/observ
 import type { Outcome } from '../../core/step/outcome.ts';
 import { defineStep, done, due, GO, pending, wait, type Admission, type Judgement } from '../../core/step/step-kind.ts';
 import type { NodeStep, Texts } from '../../core/step/step.ts';
+import { nameOfDocument, wholeDocument } from '../../../talos/settings/setting.ts';
+import { SYSTEM_VOLUMES } from '../../../talos/settings/rows/storage.ts';
 
 /** `volumes` holds document names, and `removed` the subset that the file no longer has. `without` lists new-cluster defaults to omit. */
 type VolumesStep = NodeStep<
@@ -70,7 +72,9 @@ function traits({ node, args }: VolumesStep): Traits {
 
 /** A system volume exists with or without its document. */
 function dataVolumeIds(documents: Texts): Texts {
-  return documents.flatMap((document) => (document.startsWith('VolumeConfig/') ? [] : (volumeIdOf(document) ?? [])));
+  return documents.flatMap((document) =>
+    SYSTEM_VOLUMES.is(wholeDocument(document)) ? [] : (volumeIdOf(document) ?? []),
+  );
 }
 
 async function send(step: VolumesStep, context: StepContext, node: OpenNode): Promise<ActionOutcome | void> {
@@ -82,7 +86,7 @@ async function send(step: VolumesStep, context: StepContext, node: OpenNode): Pr
 }
 
 function outcome({ args: { volumes, removed = [] } }: VolumesStep): Outcome {
-  const nameOf = (document: string): string => document.replace(/^.*\//, 'volume ');
+  const nameOf = (document: string): string => `volume ${nameOfDocument({ document })}`;
   const set = volumes.filter((document) => !removed.includes(document));
   const phraseOf = (document: string): string => `configure ${nameOf(document)}`;
   return {

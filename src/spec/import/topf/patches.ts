@@ -10,6 +10,7 @@ import { runTemplate } from '../go-template/run.ts';
 import { plainDocuments } from '../plain-yaml.ts';
 import { isControlledByKey, type Key } from '../settings.ts';
 import type { TopfSecrets } from './secrets.ts';
+import { matchSettings, settingAt } from '../../../talos/settings/setting.ts';
 
 export interface TopfFile {
   /** The path relative to the project folder, for messages. */
@@ -113,11 +114,8 @@ export function keptPatch(
 }
 
 /** True if the path is the installer image. Keeping that image in a patch would pin the Talos version. */
-function isInstaller(document: string, path: readonly string[]): boolean {
-  return (
-    (document === 'v1alpha1' ? 'machine.install.image' : document === 'UnattendedInstallConfig' && 'installer') ===
-    path.join('.')
-  );
+function isInstaller(document: string, keys: readonly string[]): boolean {
+  return matchSettings('machine.install.image', 'UnattendedInstallConfig.installer').is(settingAt(document, keys));
 }
 
 /** Removes the settings for which `shouldRemove` is true. Returns the text unchanged if there are none. */

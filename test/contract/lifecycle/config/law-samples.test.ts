@@ -2,7 +2,6 @@
 import { expect, test } from 'vitest';
 import { stringify } from 'yaml';
 import { settingDifferences } from '../../../../src/observe/machine-config/diff.ts';
-import { effectOf, rowOf, rowsWithoutReboot } from '../../../../src/talos/change-effects.ts';
 import { operatorWorld } from '../../../support/example-world.ts';
 import { clusterFile, VM } from '../../../talos/cluster/site.ts';
 import { ALL_TALOS, DEFAULT_TALOS } from '../../../talos/cluster/versions.ts';
@@ -11,6 +10,7 @@ import { ONLY_READ } from '../../../talos/laws/only-read.ts';
 import { sysctl } from '../../../talos/laws/sample.ts';
 import { breachesOf, unseenSamples } from '../../../talos/laws/verdict.ts';
 import { VM_SAMPLES } from '../../../talos/laws/vm-samples.ts';
+import { effectOf, rowOf, rowsWithoutReboot } from '../../../../src/talos/settings/table.ts';
 
 const SAMPLES = [...CONTAINER_SAMPLES, ...VM_SAMPLES];
 

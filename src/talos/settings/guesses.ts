@@ -1,15 +1,17 @@
 /**
- * Decides which machine config values may be shown. A patch can put a secret anywhere, so a value is shown only if neither its path nor its
- * content suggests one.
+ * The guesses at which values of a machine config look secret, by their keys and their content. They are frozen: saved plans and the record
+ * `ichor-commits` hash their results, so any change makes those stale. Only `shown.ts` imports them. To hide a setting, give it a row in the table.
  */
 import { groupBy } from '../../base/node-names.ts';
 import { counted } from '../../base/plural.ts';
 import { isRecord } from '../../base/record.ts';
-import { mayBeSecretValue, mayContainSecrets } from '../../base/secret-guesses.ts';
 
 export const SECRET = '(secret)';
 
 const MAX_SHOWN_LENGTH = 160;
+
+/** The verdict of the table on a single value. No guess can lift a refusal. */
+export type MayLeave = (path: readonly string[], value: unknown) => boolean;
 
 /** `path` holds the keys from the document root, without list indexes. */
 export function mayShow(path: readonly string[], value: string): boolean {
@@ -25,7 +27,7 @@ function isSecretPath(path: readonly string[]): boolean {
 }
 
 /** The API server's flags that say how a token names its user. They look like logins to `mayShow`, whose result saved plans hash. */
-export function isClaimFlag(path: readonly string[]): boolean {
+function isClaimFlag(path: readonly string[]): boolean {
   return path.at(-2) === 'extraArgs' && /^oidc-username-(claim|prefix)$/.test(path.at(-1) ?? '');
 }
 
@@ -45,8 +47,9 @@ function isPublicField(path: readonly string[], value: string): boolean {
 }
 
 /** A single value for a reviewer: itself, the part of it that is no secret, or `SECRET`. */
-function shownValue(path: readonly string[], value: unknown): string {
+function shownValue(path: readonly string[], value: unknown, mayLeave: MayLeave): string {
   const text = String(value);
+  if (!mayLeave(path, value)) return shownFile(path, text) ?? SECRET;
   if (!mayReview(path, text)) return shownUrl(path, text) ?? shownFile(path, text) ?? SECRET;
   return typeof value === 'number' && /^(permissions|mode|defaultMode)$/.test(path.at(-1) ?? '')
     ? `0o${value.toString(8)}`
@@ -113,23 +116,71 @@ function isContainerList(key: string | undefined): boolean {
 }
 
 /** Shows only the program, since any argument may be a password. */
-function shownCommand(path: readonly string[], [program, ...rest]: readonly unknown[]): string {
+function shownCommand(path: readonly string[], [program, ...rest]: readonly unknown[], mayLeave: MayLeave): string {
+  if (!mayLeave(path, program)) return SECRET;
+
   const isPlain = typeof program === 'string' && /^[\w./-]+$/.test(program) && mayShow(path.slice(0, -2), program);
   return isPlain ? `[${program}${rest.length === 0 ? '' : `, ${SECRET}`}]` : SECRET;
 }
 
 /** A value on one line, with `SECRET` for each part that may be one. Nothing is escaped, so that the redactor finds the values that it knows. */
-export function shownContent(path: readonly string[], value: unknown): string {
-  if (typeof value !== 'object' || value === null) return shownValue(path, value);
-  if (Array.isArray(value) && path.at(-1) === 'command' && isContainerList(path.at(-2)))
-    return shownCommand(path, value);
-  if (Array.isArray(value) && (path.at(-1) === 'extraManifests' || isPublicField(path, '')))
-    return `[${value.map((item) => shownContent(path, item)).join(', ')}]`;
+export function guessedContent(path: readonly string[], value: unknown, mayLeave: MayLeave): string {
+  if (typeof value === 'string' && isClaimFlag(path) && mayShow([], value) && mayLeave(path, value)) return value;
+
+  return contentText(path, value, mayLeave);
+}
+
+function contentText(path: readonly string[], value: unknown, mayLeave: MayLeave): string {
+  if (typeof value !== 'object' || value === null) return shownValue(path, value, mayLeave);
+
   const below = withoutContainers([...path, '']);
-  if (isSecretPath(Array.isArray(value) ? below.slice(0, -1) : below)) return SECRET;
-  if (Array.isArray(value)) return `[${value.map((item) => shownContent(path, item)).join(', ')}]`;
+
+  if (Array.isArray(value)) {
+    if (path.at(-1) === 'command' && isContainerList(path.at(-2))) return shownCommand(path, value, mayLeave);
+
+    const isListed = path.at(-1) === 'extraManifests' || isPublicField(path, '') || !isSecretPath(below.slice(0, -1));
+    return isListed ? `[${value.map((item) => contentText(path, item, mayLeave)).join(', ')}]` : SECRET;
+  }
+
+  if (isSecretPath(below)) return SECRET;
+
   const entries = isRecord(value) ? Object.entries(value) : [];
-  return `{${entries.map(([key, inner]) => `${key}: ${shownContent([...path, key], inner)}`).join(', ')}}`;
+  return `{${entries.map(([key, inner]) => `${key}: ${contentText([...path, key], inner, mayLeave)}`).join(', ')}}`;
+}
+
+/** A value for `from` and `to`. Maps and lists are summarised, unless they are simple and cannot contain a secret. */
+export function guessedSummary(path: readonly string[], value: unknown, mayLeave: MayLeave): string {
+  const isShown = (keys: readonly string[], leaf: unknown): boolean =>
+    mayLeave(keys, leaf) && mayShow(keys, String(leaf));
+
+  if (path.includes('inlineManifests') && typeof value === 'object') return manifestNames(value);
+
+  if (Array.isArray(value)) {
+    const isSimple = value.every((item) => typeof item === 'string' && isShown(path, item));
+    return isSimple ? JSON.stringify(value) : `(list of ${value.length})`;
+  }
+
+  if (!isRecord(value)) return isShown(path, value) ? String(value) : SECRET;
+
+  const entries = Object.entries(value);
+  const isSimple =
+    entries.length <= 3 &&
+    entries.every(([key, inner]) => (typeof inner !== 'object' || inner === null) && isShown([...path, key], inner));
+
+  return isSimple
+    ? `{${entries.map(([key, inner]) => `${key}: ${String(inner)}`).join(', ')}}`
+    : `(${entries.map(([key]) => key).join(', ')})`;
+}
+
+/** Shows only the manifests' names, since their contents may be secret. */
+function manifestNames(value: unknown): string {
+  const names = [value].flat().map((manifest) => (isRecord(manifest) ? String(manifest['name']) : '?'));
+  return names.join(', ');
+}
+
+/** The name of its kind counts as a key of a whole document. */
+export function mayShowDocument(kind: string): boolean {
+  return !mayContainSecrets(kind);
 }
 
 /** Redacts a kernel argument's value if it may be secret. URLs carry tokens in their query (`talos.config=`, `siderolink.api=`). */
@@ -140,3 +191,50 @@ export function shownArgument(text: string): string {
   const value = text.slice(equals + 1);
   return mayShow([key], value) && !/[?@]/.test(value) ? text : `${key}=${SECRET}`;
 }
+
+/** A wide guess for a key of a machine config and everything below it. */
+function mayContainSecrets(key: string): boolean {
+  return wordsOf(key).some((word) => SECRET_WORDS.has(word));
+}
+
+const SECRET_WORDS = new Set([
+  'key',
+  'keys',
+  'secret',
+  'secrets',
+  'token',
+  'password',
+  'passphrase',
+  'auth',
+  'credentials',
+  'crt',
+  'ca',
+  'content',
+  'contents',
+  'env',
+  'environment',
+  'variables',
+  'containers',
+  'headers',
+  'username',
+  'identity',
+  'manifests',
+]);
+
+function wordsOf(key: string): readonly string[] {
+  return key
+    .replaceAll(/([a-z0-9])([A-Z])/g, '$1 $2')
+    .toLowerCase()
+    .split(/[^a-z0-9]+/);
+}
+
+/** A wide guess for a value of a machine config. */
+function mayBeSecretValue(value: string): boolean {
+  // Image references hold the schematic id: 64 hexadecimal digits, and public.
+  return SECRET_PARTS.test(value) || KEY_LIKE.test(value.replaceAll(/\b[0-9a-f]{64}\b/g, 'id'));
+}
+
+/** A PEM block, or a long run of letters and digits that no name or version has. */
+const KEY_LIKE = /-----BEGIN|(?=[A-Za-z0-9+/_=-]*\d)(?=[A-Za-z0-9+/_=-]*[A-Za-z])[A-Za-z0-9+/_=-]{40,}/;
+/** A URL with a user or a query (`https://me:password@proxy`, `?jointoken=`), or an argument such as `--admin-password=`. */
+const SECRET_PARTS = /:\/\/(?:[^/\s]*@|\S*\?)|--[\w-]*(?:password|token|secret)[\w-]*=/;

@@ -1,7 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { TALOS_MINORS } from '../catalog/versions.ts';
-import { effectOf, effectText } from './change-effects.ts';
-import { documentTable, shapeOf, type DocumentTable } from './documents/tables.ts';
+import { effectOf } from './table.ts';
+import { effectText } from './effect.ts';
+import { TALOS_MINORS } from '../../catalog/versions.ts';
+import { documentTable, shapeOf, type DocumentTable } from '../documents/tables.ts';
 
 function textOf(document: string, path: string, talos: string, change: 'added' | 'changed' | 'removed' = 'changed') {
   return effectText(effectOf({ document, path, change }, talos));

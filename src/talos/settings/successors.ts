@@ -1,8 +1,9 @@
 /** Which v1alpha1 field each part of a newer document stands for, so that a setting can be named in either form. */
-import { CLUSTER_RULES } from './rules-cluster.ts';
-import { MACHINE_RULES } from './rules-machine.ts';
-import { NETWORK_RULES } from './rules-network.ts';
-import { PROXY_SUCCESSORS } from './rules-proxy.ts';
+import { CLUSTER_RULES } from '../migrate/rules-cluster.ts';
+import { MACHINE_RULES } from '../migrate/rules-machine.ts';
+import { NETWORK_RULES } from '../migrate/rules-network.ts';
+import { PROXY_SUCCESSORS } from '../migrate/rules-proxy.ts';
+import { type SettingName, parseSetting, isWithinSetting, isLegacyField, pathBelow } from './setting.ts';
 
 export interface Successor {
   /** `machine.sysctls`. `NAME` stands for the name of the document. */
@@ -43,3 +44,27 @@ export const SUCCESSORS: readonly Successor[] = [
   ...CONVERTED,
   ...PROXY_SUCCESSORS,
 ];
+
+export interface OlderForm {
+  readonly field: string;
+  /** The setting's path, at or below `field`. */
+  readonly path: string;
+  readonly item?: string | undefined;
+}
+
+/** The setting as a field of the old form. Undefined if it has none that reads alike. */
+export function olderFormOf(setting: SettingName): OlderForm | undefined {
+  if (isLegacyField(setting)) return { field: setting.path, path: setting.path };
+
+  const { kind, name } = parseSetting(setting);
+  const found = SUCCESSORS.find(
+    ({ kind: document, path, field }) =>
+      document === kind &&
+      isWithinSetting(setting, { document, path }) &&
+      field.includes('NAME') === (name !== undefined),
+  );
+  if (found === undefined) return undefined;
+
+  const field = found.field.replace('NAME', () => name ?? '');
+  return { field, path: `${field}${pathBelow(setting, found)}`, item: found.item };
+}

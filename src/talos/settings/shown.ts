@@ -1,0 +1,72 @@
+/**
+ * The one way in which a value of a machine config becomes text for a person or a program. The table decides first, and the guesses are a second
+ * net. Values that a reference has filled are known by value, so the redactor removes them afterwards, wherever they are quoted.
+ */
+import { isRecord } from '../../base/record.ts';
+import { guessedContent, guessedSummary, mayShow, SECRET, type MayLeave } from './guesses.ts';
+import { settingAt } from './setting.ts';
+import { visibilityOf } from './table.ts';
+
+export { changedLinesText, isDiskSelector, mayReview, mayShowDocument, SECRET, shownArgument } from './guesses.ts';
+
+declare const shownBrand: unique symbol;
+
+/** A value that may leave Ichor. Only this file makes one. */
+export type Shown = string & { readonly [shownBrand]: true };
+
+/** Where a value was read. What the user has written in the cluster file or its patches is their own clear text. */
+export type Origin = 'node' | 'file';
+
+export interface ValuePlace {
+  /** `v1alpha1`, `Kind` or `Kind/name`. */
+  readonly document: string;
+  /** The keys from the document's root, without the indexes of lists. */
+  readonly keys: readonly string[];
+  readonly origin: Origin;
+}
+
+/**
+ * The value as text, with `SECRET` for each part that may not be shown. A `summary` abbreviates long lists and maps, and the `content` has them in
+ * full, on one line.
+ */
+export function showValue(place: ValuePlace, value: unknown, form: 'summary' | 'content' = 'summary'): Shown {
+  const mayLeave: MayLeave = (keys, leaf) => isAllowedByTable({ ...place, keys }, leaf);
+  const describe = form === 'summary' ? guessedSummary : guessedContent;
+
+  return asShown(describe(place.keys, value, mayLeave));
+}
+
+/** What stands for a value that may not be shown. */
+export const HIDDEN: Shown = asShown(SECRET);
+
+/** True if a single value is shown as it is. */
+export function isShownWhole(place: ValuePlace, value: unknown): boolean {
+  return isAllowedByTable(place, value) && mayShow(place.keys, String(value));
+}
+
+function isAllowedByTable({ document, keys, origin }: ValuePlace, value: unknown): boolean {
+  if (origin === 'file' || typeof value === 'boolean') return true;
+
+  return visibilityOf(settingAt(document, keys)) === 'public';
+}
+
+function asShown(text: string): Shown;
+function asShown(text: string): string {
+  return text;
+}
+
+export interface ConfigLeaf {
+  readonly document: string;
+  readonly keys: readonly string[];
+  readonly text: string;
+}
+
+/** Every text and number in a document, with its place. */
+export function leavesOfDocument(document: string, value: unknown, keys: readonly string[] = []): ConfigLeaf[] {
+  if (Array.isArray(value)) return value.flatMap((entry) => leavesOfDocument(document, entry, keys));
+  if (isRecord(value))
+    return Object.entries(value).flatMap(([key, inner]) => leavesOfDocument(document, inner, [...keys, key]));
+
+  const hasText = value !== undefined && value !== null && typeof value !== 'boolean';
+  return hasText ? [{ document, keys, text: String(value) }] : [];
+}
