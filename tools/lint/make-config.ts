@@ -37,6 +37,8 @@ export function makeLintConfig(house: Readonly<Record<string, readonly string[]>
   overrides.push(
     { files: ['src/**'], rules: { 'ichor/no-bare-clock': 'error', 'ichor/no-unredacted-output': 'error' } },
     { files: [...exitFiles(), '**/*.test.ts'], rules: { 'ichor/no-unredacted-output': 'off' } },
+    { files: ['src/**'], rules: { 'ichor/no-setting-strings': 'error' } },
+    { files: ['src/talos/settings/**', '**/*.test.ts'], rules: { 'ichor/no-setting-strings': 'off' } },
     { files: ['src/base/system.ts', '**/*.test.ts'], rules: { 'ichor/no-bare-clock': 'off' } },
   );
   const config = {

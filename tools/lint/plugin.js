@@ -1,4 +1,6 @@
 // Lint rules of this repository that Oxlint does not have.
+import { noSettingStrings } from './setting-strings.js';
+
 const message = 'Take a Clock as an argument, or use wallClock or timeoutSignal of src/base/system.ts.';
 
 const noBareClock = {
@@ -46,5 +48,9 @@ const noUnredactedOutput = {
 
 export default {
   meta: { name: 'ichor' },
-  rules: { 'no-bare-clock': noBareClock, 'no-unredacted-output': noUnredactedOutput },
+  rules: {
+    'no-bare-clock': noBareClock,
+    'no-setting-strings': noSettingStrings,
+    'no-unredacted-output': noUnredactedOutput,
+  },
 };
