@@ -161,9 +161,12 @@ function isSecretIn({ kind, values }: WrittenObject, value: WrittenValue, judges
   return isSecretWord(key) || isSecretVariable(variable) || findSecretsByPattern(text).length > 0;
 }
 
+/** Templates of Flux repositories give Jinja these delimiters, since Helm uses the usual ones. */
+const JINJA_VARIABLE = /#\{([^{}\n]+)\}#/g;
+
 function isHarmless({ kind }: WrittenObject, value: WrittenValue): boolean {
   return [value.text, ...(kind === 'secret' ? [decodedText(value)] : [])].some((written) => {
-    const text = written.trim();
+    const text = written.trim().replaceAll(JINJA_VARIABLE, '{{$1}}');
     if (isPlaceholder(text)) return true;
     // Flux also decrypts a SOPS file that is the value of a Secret.
     if (isSopsText(text)) return readableSecrets(text).length === 0;

@@ -3,6 +3,8 @@ import { isSecretVariable } from '../base/secret-guesses.ts';
 import {
   assignmentsIn,
   isLiteral,
+  isPlaceholder,
+  isPlainAddress,
   looksRandom,
   namesCredential,
   namesIdentifier,
@@ -17,24 +19,44 @@ interface Line {
   readonly fields: readonly string[];
   /** What stands before each field, and after the last. */
   readonly gaps: readonly string[];
+  /** The keys or the section that the line is in. */
+  readonly headings: readonly string[];
 }
 
 /**
- * A text of several lines is in a Secret for a reason. It is a template only if placeholders stand for that reason: for its credentials, or
- * for all of its values. No text is one if it has a literal credential.
+ * A text of several lines is a template if placeholders stand for its credentials, or if all that it has beside them is plain settings. No
+ * text is one if it has a literal credential.
  */
 export function isTemplateOfSecret(text: string): boolean {
-  const lines = text
-    .split('\n')
-    .filter((line) => !/^\s*(?:#.*|[\w"' .-]+:\s*[[{]?|\[.*\]|[-\][{},]*)\s*$/.test(line))
-    .map(lineOf);
+  const lines = linesWithValues(text);
+
   if (lines.some(hasLiteralCredential)) return false;
   if (!text.includes('\n')) return true;
   if (lines.some(hasRandomField) || hasLiteralAccount(lines)) return false;
-  return lines.every(hasOnlyPlaceholders) || lines.some(fillsCredential);
+
+  return lines.every((line) => hasOnlyPlaceholders(line) || isPlainSetting(line)) || lines.some(fillsCredential);
 }
 
-function lineOf(written: string): Line {
+/** Leaves out comments, brackets, and the headings of YAML and INI. */
+function linesWithValues(text: string): readonly Line[] {
+  const lines: Line[] = [];
+  let headings: readonly { readonly name: string; readonly indent: number }[] = [];
+
+  for (const written of text.split('\n').filter((line) => !/^\s*(?:#.*|[-\][{},]*)\s*$/.test(line))) {
+    const [, key, section] = /^\s*(?:([\w"' .-]+):\s*[[{]?|\[(.*)\])\s*$/.exec(written) ?? [];
+    // A section of an INI file lasts until the next one, and a list may be as far left as its key.
+    const indent = section === undefined ? written.search(/[^\s-]/) : -1;
+    const name = (key ?? section)?.replaceAll(/["' ]/g, '');
+
+    headings = headings.filter((heading) => heading.indent < indent);
+    if (name === undefined) lines.push({ ...lineOf(written), headings: headings.map((heading) => heading.name) });
+    else headings = [...headings, { name, indent }];
+  }
+
+  return lines;
+}
+
+function lineOf(written: string): Omit<Line, 'headings'> {
   const text = written
     .replaceAll(new RegExp(VARIABLE, 'g'), (variable) =>
       (variable.match(/\w+/g) ?? []).some(namesSecretValue) ? CREDENTIAL : OTHER,
@@ -105,6 +127,43 @@ function hasLiteralAccount(lines: readonly Line[]): boolean {
 /** The first field is the line's key. */
 function hasOnlyPlaceholders({ fields }: Line): boolean {
   return fields.some((field) => VARIABLE.test(field)) && !fields.slice(1).some(isValue);
+}
+
+/** The path of a web address may be a webhook's token. */
+const WEB_PATH = /https?:\/\/[^\s/$]+\/[^\s"']/;
+
+/** True for a line such as `mode: proxy`, in which neither a key nor a value suggests a credential. */
+function isPlainSetting({ text, fields, gaps, headings }: Line): boolean {
+  // `kim:swordfish` is how lists of accounts are written.
+  const isAccount = gaps[1] === ':' && fields.slice(1).some(isValue);
+  const isAmongCredentials = headings.some(
+    (name) => /^(?:users|accounts)$/i.test(name) || namesCredential(name.replace(/s$/, '')),
+  );
+
+  if (WEB_PATH.test(text)) return false;
+
+  return fields.every((field, at) => {
+    if (VARIABLE.test(field) || isPlaceholder(field) || field.startsWith('/')) return true;
+    if (at === 0 && fields.length > 1) return true;
+
+    return !isAccount && !isAmongCredentials && !mayPrecedeCredential(fields[at - 1] ?? '') && isPlainValue(field);
+  });
+}
+
+/** Wider than `precedesCredential`: after such a key, even a short word is no plain setting. */
+function mayPrecedeCredential(key: string): boolean {
+  return (
+    namesCredential(key) || /(?:pass|auth|key|secret|cred|salt|hash|pin|code|seed|community|bearer|basic)s?$/i.test(key)
+  );
+}
+
+/** A word, a number with its unit, or a short name such as `s3`. */
+const PLAIN_WORD = /^(?:[A-Za-z][a-z]{2,19}(?:[A-Z][a-z]{2,19})*|[A-Z]{1,12}|\d+[A-Za-z]{0,3}|\w{0,4})$/;
+
+function isPlainValue(field: string): boolean {
+  if (field.includes('://')) return isPlainAddress(field);
+
+  return field.split(/[-_./@*%()[\]{}|>]/).every((word) => PLAIN_WORD.test(word));
 }
 
 function fillsCredential({ text, fields }: Line): boolean {
