@@ -174,6 +174,18 @@ describe.skipIf(sops === '' || !hasPrograms('gpg', 'ssh-keygen'))('keys that onl
     expect(ring.exposed()).not.toContain(flux);
   });
 
+  test('the check of Git starts sops only for the files that a cluster file names', async () => {
+    const files = { 'cluster.yaml': CLUSTER, 'secrets.sops.yaml': BUNDLE, 'team.sops.yaml': 'password: canary\n' };
+    const { ichor, shell, clone, ring } = projectOf('vault', files);
+    shell('sops encrypt --in-place secrets.sops.yaml && sops encrypt --in-place team.sops.yaml');
+    clone.commit();
+
+    const { searched } = JSON.parse(await ichor('secrets check --git -o json'));
+
+    expect(searched).toMatchObject({ history: { sources: ['secrets.sops.yaml'] }, unread: ['team.sops.yaml'] });
+    expect(ring.takeOpenings()).toBe(1);
+  });
+
   test.each([false, true])('files from Git start sops only if commands are allowed: %s', async (allowsExec) => {
     const files = { 'cluster.yaml': CLUSTER, 'secrets.sops.yaml': BUNDLE };
     const { shell, clone, ring, env } = projectOf('pgp', files);

@@ -20,7 +20,7 @@ import { recipientOf } from '../../secrets/age.ts';
 
 export interface SecretHolders {
   readonly clusters: readonly Cluster[];
-  /** SOPS files. */
+  /** SOPS files. One that no cluster names is opened only with a plain age key. */
   readonly files: readonly string[];
   /** The secrets of a file that is open already. */
   readonly known: readonly KnownSecret[];
@@ -41,13 +41,17 @@ export async function gatherSecrets(
   const secrets = [...known];
   const unread = new Set<string>();
   const bundles = new Set(clusters.map((cluster) => local(cluster.secrets)));
-  const ofClusters = clusters.flatMap((cluster) => secretFilesOf(host, cluster));
-  for (const file of new Set([...ofClusters, ...files].map(local))) {
+  const ofClusters = new Set(clusters.flatMap((cluster) => secretFilesOf(host, cluster)).map(local));
+
+  for (const file of new Set([...ofClusters, ...files.map(local)])) {
     if (known.some((one) => local(one.file) === file)) continue;
-    const plain = await readPlain(host, file, bundles.has(file), sources.identities).catch(() => undefined);
+
+    const identities = ofClusters.has(file) ? sources.identities : () => plainAgeKeys(sources);
+    const plain = await readPlain(host, file, bundles.has(file), identities).catch(() => undefined);
     if (plain === undefined) unread.add(file);
     else secrets.push(...knownSecretsIn(file, plain));
   }
+
   const resolver = createSecretResolver(sources, host.redactor);
   for (const { file, reference, name } of clusters.flatMap(referencesOf)) {
     const key = describeReference(reference);
@@ -59,6 +63,13 @@ export async function gatherSecrets(
     if (credentials.length > 0) secrets.push({ file, key, credentials });
   }
   return { secrets: [...secrets, ...(await ownKeys(sources))], unread: [...unread] };
+}
+
+/** Without the sops program. A file's keys choose the plugin that it starts, and the server that gets the user's Vault token. */
+async function plainAgeKeys({ identities }: SecretResolverOptions): Promise<Identities> {
+  const { keys, looked } = await identities();
+
+  return { keys, looked };
 }
 
 async function ownKeys({ identities }: SecretResolverOptions): Promise<readonly KnownSecret[]> {
