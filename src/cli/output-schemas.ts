@@ -267,6 +267,7 @@ export const OUTPUTS = {
     searched: z
       .looseObject({
         files: z.looseObject({ read: z.number(), skipped: z.number() }).optional(),
+        accepted: texts.optional(),
         encrypted: z.number(),
         history: z.looseObject({ versions: z.number(), secrets: z.number(), sources: texts }).optional(),
         unread: texts,

@@ -8,6 +8,14 @@ export interface ShapedSecret {
   readonly what: string;
 }
 
+export interface ShapedText extends ShapedSecret {
+  /** The secret, as it is written. */
+  readonly text: string;
+}
+
+export const BASE64_PEM: RegExp = /LS0tLS1CRUdJTi[A-Za-z0-9+/]{40,}=*/g;
+
+/** The secret is the pattern's group, which ends the match, or else the whole match. A lookbehind would make a search of the history slow. */
 const PATTERNS: readonly { readonly rule: RuleId; readonly what: string; readonly pattern: RegExp }[] = [
   { rule: 'plaintext-identity', what: 'an age identity', pattern: /AGE-SECRET-KEY-(?:PQ-)?1[A-Z0-9]{20,}/g },
   {
@@ -18,36 +26,52 @@ const PATTERNS: readonly { readonly rule: RuleId; readonly what: string; readonl
   {
     rule: 'plaintext-token',
     what: 'a join token of Talos or Kubernetes',
-    pattern: /(?<=\b(?:bootstraptoken|token)["']?:[ \t]*["']?)[a-z0-9]{6}\.[a-z0-9]{16}\b/g,
+    pattern: /\b(?:bootstraptoken|token)["']?:[ \t]*["']?([a-z0-9]{6}\.[a-z0-9]{16})\b/g,
   },
   {
     rule: 'plaintext-encryption-secret',
     what: 'the encryption key for Kubernetes Secrets',
-    pattern: /(?<=(?:secretboxencryptionsecret|aescbcencryptionsecret)["']?:[ \t]*["']?)[A-Za-z0-9+/]{20,}=*/gi,
+    pattern: /(?:secretbox|aescbc)encryptionsecret["']?:[ \t]*["']?([A-Za-z0-9+/]{20,}=*)/gi,
   },
 ];
 
 export function secretsByShape(text: string): readonly ShapedSecret[] {
-  return [
-    ...PATTERNS.flatMap(({ rule, what, pattern }) =>
-      [...text.matchAll(pattern)].map((match) => ({ offset: match.index, rule, what })),
-    ),
-    ...keysIn(text),
-  ];
+  return shapedTextsIn(text).map(({ offset, rule, what }) => ({ offset, rule, what }));
 }
 
+/** Like `secretsByShape`, with the values. The result must not reach any output. */
+export function shapedTextsIn(text: string): readonly ShapedText[] {
+  const hits: ShapedText[] = [];
+
+  for (const { rule, what, pattern } of PATTERNS) {
+    for (const match of matchesIn(text, pattern)) {
+      const [whole, secret = whole] = match;
+      hits.push({ offset: match.index + whole.length - secret.length, rule, what, text: secret });
+    }
+  }
+
+  return [...hits, ...keysIn(text)];
+}
+
+/** A header without key data, as found in documentation, does not match. The end line is optional, since a part of a key is a leak too. */
+const PEM_KEY =
+  /-----BEGIN [A-Z0-9 ]*PRIVATE KEY-----(?=[\s\\nr]*[A-Za-z0-9+/]{16})[^-]{0,20000}(?:-----END [A-Z0-9 ]+-----)?/g;
+
 /** Finds private keys as PEM, and as base64-encoded PEM, which Talos and Kubernetes use. */
-function keysIn(text: string): ShapedSecret[] {
-  const hits: ShapedSecret[] = [];
-  for (const match of text.matchAll(/-----BEGIN [A-Z0-9 ]*PRIVATE KEY-----/g)) {
-    // Ignore a PEM header without key data, as found in documentation.
-    const isKey = /^[\s\\nr]*(?:[A-Za-z0-9+/]{16,})/.test(text.slice(match.index + match[0].length));
-    if (isKey) hits.push({ offset: match.index, rule: 'plaintext-key', what: 'a private key' });
-  }
-  for (const match of text.matchAll(/LS0tLS1CRUdJTi[A-Za-z0-9+/]{40,}=*/g)) {
-    const blocks = parsePem(Buffer.from(match[0], 'base64').toString('latin1'));
-    if (blocks.some((block) => block.label.endsWith('PRIVATE KEY')))
-      hits.push({ offset: match.index, rule: 'plaintext-key', what: 'a private key' });
-  }
-  return hits;
+function keysIn(text: string): readonly ShapedText[] {
+  const encoded = matchesIn(text, BASE64_PEM).filter(([written]) =>
+    parsePem(Buffer.from(written, 'base64').toString('latin1')).some(({ label }) => label.endsWith('PRIVATE KEY')),
+  );
+
+  return [...matchesIn(text, PEM_KEY), ...encoded].map((match) => ({
+    offset: match.index,
+    rule: 'plaintext-key',
+    what: 'a private key',
+    text: match[0],
+  }));
+}
+
+/** Few texts have a match, and `matchAll` copies its pattern for each call. */
+function matchesIn(text: string, pattern: RegExp): readonly RegExpExecArray[] {
+  return text.search(pattern) < 0 ? [] : [...text.matchAll(pattern)];
 }

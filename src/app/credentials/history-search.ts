@@ -1,21 +1,25 @@
 /**
- * Searches every version of every file of a clone for secrets that are still in use. Encrypting a file does not take it out of the history.
- * Git is given no value: it only streams each distinct content once.
+ * Searches every version of every file of a clone for secrets. Encrypting or deleting a file does not take it out of the history. Git is
+ * given no value: it only streams each distinct content once.
  */
-import { existsSync, readFileSync } from 'node:fs';
-import { resolve } from 'node:path';
 import { messageOf } from '../../base/errors.ts';
-import { groupBy } from '../../base/node-names.ts';
 import { counted } from '../../base/plural.ts';
+import { wallClock } from '../../base/system.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { KnownSecret } from '../../secrets/known-secrets.ts';
-import { listSecrets, readableSecrets } from '../../secrets/readable.ts';
+import { LeakedKeySearch, type LeakedKey } from '../../secrets/leaked-keys.ts';
 import { SecretSearch } from '../../secrets/secret-search.ts';
 import type { Finding } from '../../spec/finding.ts';
-import { SECRET_NAMES } from '../../talos/secrets-bundle.ts';
 import type { Host } from '../environment/host.ts';
 import { readBlobs, type BlobPart } from '../project/git-blobs.ts';
 import { askGit, LOCAL_GIT_VARIABLES } from '../project/git-history.ts';
+import { clientFindings, knownSecretFindings, shortList, unknownKeyFindings } from './history-findings.ts';
+
+export interface HistoryRequest {
+  readonly secrets: readonly KnownSecret[];
+  /** Also finds keys and tokens by their shape, which needs no known secret. */
+  readonly byShape: boolean;
+}
 
 export interface SearchedHistory {
   /** The number of distinct file contents. */
@@ -38,50 +42,72 @@ const OBJECTS = ['rev-list', '--objects', '--missing=print'];
 const ONLY_FILES = '--filter=object:type=blob';
 
 /** `root` is the top of the clone. What Git cannot show is a notice. */
-export async function searchHistory(host: Host, root: string, secrets: readonly KnownSecret[]): Promise<HistoryResult> {
-  if (secrets.length === 0) return { findings: [] };
-  const search = new SecretSearch(secrets);
-  const places = new Map<KnownSecret, Set<string>>();
+export async function searchHistory(
+  host: Host,
+  root: string,
+  { secrets, byShape }: HistoryRequest,
+): Promise<HistoryResult> {
+  if (secrets.length === 0 && !byShape) return { findings: [] };
+
+  const knownSearch = new SecretSearch(secrets);
+  const keySearch = byShape ? new LeakedKeySearch(secrets, wallClock.date()) : undefined;
+  const known = new Map<KnownSecret, Sighting<KnownSecret>>();
+  const keys = new Map<string, Sighting<LeakedKey>>();
   let versions = 0;
-  const onPart = ({ name, bytes, isLast }: BlobPart): void => {
+
+  const gap = await readHistory(host, root, ({ name, bytes, isLast }) => {
     if (isLast) versions += 1;
-    for (const secret of search.read(bytes, isLast)) {
-      const names = places.get(secret) ?? new Set();
-      if (names.size < MAX_PLACES) places.set(secret, names.add(name));
-    }
-  };
-  const gap = await readHistory(host, root, onPart);
-  const leaks = [
-    ...groupBy(
-      secrets.filter((one) => places.has(one)),
-      ({ file }) => file,
-    ),
+    for (const secret of knownSearch.read(bytes, isLast)) addSighting(known, secret, secret, name);
+    for (const key of keySearch?.read(bytes, isLast) ?? []) addSighting(keys, kindOfKey(key), key, name);
+  });
+
+  const knownLeaks = secrets.flatMap((secret) => known.get(secret) ?? []);
+  const bundles = secrets.flatMap(({ file, name }) => (name === undefined ? [] : file));
+  const findings = [
+    ...knownSecretFindings(host.cwd, knownLeaks),
+    ...clientFindings([...keys.values()]),
+    ...unknownKeyFindings([...keys.values()], bundles),
+    ...(gap === undefined ? [] : [gapFinding(gap)]),
   ];
-  const findings = leaks.map(([file, found]) =>
-    leakFinding(
-      { file, isReadable: isReadable(resolve(host.cwd, file)) },
-      found,
-      found.flatMap((one) => [...(places.get(one) ?? [])]),
-    ),
-  );
-  if (gap !== undefined)
-    findings.push({
-      ...byRule('history-not-checked'),
-      message: `Ichor could not search the whole history for secrets in the clear: ${gap}`,
-      hint: 'Run `ichor secrets check --git` in a complete clone.',
-    });
+
   return {
     findings,
     searched: { versions, secrets: secrets.length, sources: [...new Set(secrets.map(({ file }) => file))] },
   };
 }
 
-export function searchedHistoryText({ versions, secrets, sources }: SearchedHistory): string {
-  return `Searched the history of all branches and tags (${counted(versions, 'file version')}) for ${counted(secrets, 'secret')} of ${shortList(sources)}.`;
+export function searchedHistoryText({ versions, secrets, sources }: SearchedHistory, byShape: boolean): string {
+  const targets = [
+    ...(secrets === 0 ? [] : [`${counted(secrets, 'secret')} of ${shortList(sources)}`]),
+    ...(byShape ? ['keys and tokens by their shape'] : []),
+  ];
+
+  return `Searched the history of all branches and tags (${counted(versions, 'file version')}) for ${targets.join(', and for ')}.`;
 }
 
-export function shortList(names: readonly string[]): string {
-  return listSecrets(names.map((what) => ({ what })));
+interface Sighting<Found> {
+  readonly found: Found;
+  readonly places: string[];
+}
+
+function addSighting<Id, Found>(sightings: Map<Id, Sighting<Found>>, id: Id, found: Found, place: string): void {
+  const sighting = sightings.get(id) ?? { found, places: [] };
+  sightings.set(id, sighting);
+
+  if (sighting.places.length < MAX_PLACES && !sighting.places.includes(place)) sighting.places.push(place);
+}
+
+/** Keys of one kind share a finding. */
+function kindOfKey(key: LeakedKey): string {
+  return key.kind === 'unknown' ? key.what : `${key.authority.file} ${key.authority.name} ${key.isAdmin}`;
+}
+
+function gapFinding(why: string): Finding {
+  return {
+    ...byRule('history-not-checked'),
+    message: `Ichor could not search the whole history for secrets in the clear: ${why}`,
+    hint: 'Run `ichor secrets check --git` in a complete clone.',
+  };
 }
 
 /** Returns why a part of the history was not read. */
@@ -99,27 +125,4 @@ async function readHistory(host: Host, root: string, onPart: (part: BlobPart) =>
     host.signal.throwIfAborted();
     return messageOf(reason);
   }
-}
-
-function isReadable(path: string): boolean {
-  return existsSync(path) && readableSecrets(readFileSync(path, 'utf8')).length > 0;
-}
-
-function leakFinding(
-  { file, isReadable: isOpen }: { readonly file: string; readonly isReadable: boolean },
-  found: readonly KnownSecret[],
-  places: readonly string[],
-): Finding {
-  const names = SECRET_NAMES.filter((name) => found.some((one) => one.name === name));
-  const commands = (names.length === SECRET_NAMES.length ? ['all'] : names).map((name) => `\`ichor rotate ${name}\``);
-  const cure =
-    names.length > 0
-      ? `${isOpen ? `Once ${file} is encrypted, run` : 'Run'} ${commands.join(', ')}`
-      : 'Replace each with a new value';
-  const keys = names.length > 0 ? names : [...new Set(found.map(({ key }) => key))];
-  return {
-    ...byRule('secret-in-history'),
-    message: `Git's history has these secrets of ${file} in the clear: ${keys.join(', ')} (committed as ${shortList(places)})`,
-    hint: `Anybody with a clone can read them. ${cure}.`,
-  };
 }

@@ -8,6 +8,8 @@ import { readBlobs, type BlobPart, type GitPlace } from '../project/git-blobs.ts
 import { realPathOf } from '../project/repository.ts';
 
 const MAX_BYTES = 64 * 2 ** 20;
+/** The length of a command line is limited. */
+const PATHS_PER_CALL = 200;
 
 export interface TrackedCount {
   readonly read: number;
@@ -47,6 +49,25 @@ export async function readTrackedFiles(
     });
   });
   return { read, skipped: entries.length - read };
+}
+
+/** Returns those of `paths` for which the `.gitattributes` in Git's index set the attribute, so that a hook and CI agree. */
+export async function pathsWithAttribute(
+  host: GitPlace,
+  attribute: string,
+  paths: readonly string[],
+): Promise<ReadonlySet<string>> {
+  const marked = new Set<string>();
+
+  for (let start = 0; start < paths.length; start += PATHS_PER_CALL) {
+    const batch = paths.slice(start, start + PATHS_PER_CALL);
+    // Git answers with three fields for each path: the path, the attribute and its state.
+    const fields = (await git(host, 'check-attr', '--cached', '-z', attribute, '--', ...batch)).split('\0');
+
+    for (const [index, path] of batch.entries()) if (fields[3 * index + 2] === 'set') marked.add(path);
+  }
+
+  return marked;
 }
 
 /** Undefined for binary content. */

@@ -80,8 +80,8 @@ export const SECRET_RULES = {
     'advice',
   ],
   'secret-in-history': [
-    'warning',
-    'A commit has a secret in the clear that is still in use.',
+    'error or warning',
+    'A commit has a secret in the clear. It is an error for a CA key, the service account key, or an admin talosconfig or kubeconfig that still opens the cluster.',
     'Rotate the secrets that the finding names.',
     'advice',
   ],

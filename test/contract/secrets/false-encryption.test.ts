@@ -47,20 +47,20 @@ test('a falsely encrypted bundle opens with a warning, until it is repaired', as
 });
 
 test.each([
-  [FLUX, 'Run `ichor rotate all`.'],
-  ['^(key|secrets|secret)$', 'Run `ichor rotate trustd-token`.'],
-])('a bundle that was committed under the rule %s, and renamed, gets the advice: %s', async (rule, advice) => {
+  [FLUX, 'Run `ichor rotate all`.', 1],
+  ['^(key|secrets|secret)$', 'Run `ichor rotate trustd-token`.', 0],
+])('a bundle that was committed under the rule %s, and renamed, gets the advice: %s', async (rule, advice, code) => {
   const { ichor, clone } = project({});
   clone.commit({ 'old/bundle.yaml': await encrypted(rule) });
   clone.git('mv', 'old/bundle.yaml', 'secrets.yaml');
 
   expect(await ichor('secrets encrypt secrets.yaml')).toContain(advice);
   clone.commit();
-  expect(await ichor('secrets check secrets.yaml')).toContain(advice);
+  expect(await ichor('secrets check secrets.yaml', code)).toContain(advice);
 
   const rotated = readFileSync('test/fixtures/secrets/a-contract-1.11.yaml', 'utf8');
   clone.commit({ 'secrets.yaml': await encrypted('key|secret|token', rotated) });
-  expect(await ichor('secrets check secrets.yaml')).toContain('no findings');
+  expect(await ichor('secrets check secrets.yaml')).toMatch(/None is a current secret of secrets.yaml.* 1 warning/);
 });
 
 test('the hook rejects a readable Secret from any folder, and its hint keeps the name readable', async () => {

@@ -182,7 +182,9 @@ test('the cure for a leaked bundle does not ask to encrypt what is encrypted', a
   const { ichor, clone } = secretsProject(own.identity, { 'old.yaml': BUNDLE });
   clone.commit();
 
-  expect(await ichor('secrets check old.yaml')).toContain('Once old.yaml is encrypted, run `ichor rotate all`');
+  expect(await ichor('secrets check old.yaml', { code: 1 })).toContain(
+    'Once old.yaml is encrypted, run `ichor rotate all`',
+  );
   await ichor(`secrets encrypt old.yaml ${BOTH}`);
-  expect(await ichor('secrets check old.yaml')).toContain('can read them. Run `ichor rotate all`');
+  expect(await ichor('secrets check old.yaml', { code: 1 })).toContain('can read them. Run `ichor rotate all`');
 });

@@ -71,10 +71,11 @@ test.each([
   commitAndDelete(project, content);
 
   for (const what of ['secrets.sops.yaml', '--git']) {
-    const said = await project.ichor(`secrets check ${what}`);
+    const said = await project.ichor(`secrets check ${what}`, { code: /-ca|rotate all/.test(named) ? 1 : 0 });
 
     expect(said).toContain(named);
     expect(said).toContain('committed as old notes.txt');
+    expect(said.match(/secret-in-history/g)).toHaveLength(1);
   }
 });
 
@@ -95,11 +96,14 @@ test('public halves, host names and ordinary words are no leak', async () => {
     createPublicKey(atob(key)).export({ type: 'spki', format: 'pem' }),
   );
   commitAndDelete(project, [...halves, certs.os.crt, atob(certs.k8s.crt), cluster.id, values].join('\n'));
-  commitAndDelete(project, readFileSync('test/fixtures/secrets/b-contract-1.14.yaml'));
 
   expect(await project.ichor('secrets check --git')).toMatch(
     /Searched the history .* for 18 secrets of .*\nno findings/,
   );
+
+  commitAndDelete(project, readFileSync('test/fixtures/secrets/b-contract-1.14.yaml'));
+
+  expect(await project.ichor('secrets check --git')).not.toContain('has these secrets of');
 });
 
 test('a reference is searched for on any branch, no value reaches Git, and the hook asks for no history', async () => {
@@ -140,7 +144,7 @@ test('without a key, the check passes and says what it could not search for', as
 
   const { searched } = JSON.parse(await ichor('secrets check --git -o json', { env: { SOPS_AGE_KEY: '' } }));
 
-  expect(searched.history).toBeUndefined();
+  expect(searched.history).toMatchObject({ secrets: 0, sources: [] });
   expect(searched.unread).toEqual(['secrets.sops.yaml', 'flux.sops.yaml', 'kubernetes/apps/hello/secret.sops.yaml']);
 });
 

@@ -1,6 +1,8 @@
 import { basename } from 'node:path';
+import { ACCEPT_ATTRIBUTE, isGuess } from '../../../app/credentials/accepted-paths.ts';
 import { checkSecrets, type Searched } from '../../../app/credentials/check-secrets.ts';
-import { searchedHistoryText, shortList } from '../../../app/credentials/history-search.ts';
+import { shortList } from '../../../app/credentials/history-findings.ts';
+import { searchedHistoryText } from '../../../app/credentials/history-search.ts';
 import { IchorError } from '../../../base/errors.ts';
 import { counted } from '../../../base/plural.ts';
 import { checkCreationRules } from '../../../secrets/sops/creation-rules.ts';
@@ -10,6 +12,8 @@ import type { OutputFlags } from '../../flags.ts';
 import { readInput } from '../../input.ts';
 import { stdoutColours, printJson, printProse } from '../../output.ts';
 import { countFindings, renderFindings } from '../../terminal/findings.ts';
+
+const HOW_TO_ACCEPT = `If a file is only a template, add the line \`PATH ${ACCEPT_ATTRIBUTE}\` to .gitattributes, and stage it. That never accepts a private key, a token or a secret that you use.`;
 
 export async function runCheckSecrets(
   this: IchorContext,
@@ -31,13 +35,17 @@ export async function runCheckSecrets(
     printJson(this, { ok: !isBad, findings, searched });
   } else {
     if (findings.length > 0) printProse(this, renderFindings(findings, stdoutColours(this)));
+    if (findings.some(isGuess)) printProse(this, HOW_TO_ACCEPT);
     for (const line of searchedLines(searched, flags.staged)) printProse(this, line);
     printProse(this, countFindings(findings));
   }
   if (isBad) throw new Exit(1);
 }
 
-function searchedLines({ files, encrypted, history, unread }: Searched, isStaged: boolean): readonly string[] {
+function searchedLines(
+  { files, accepted, encrypted, history, unread }: Searched,
+  isStaged: boolean,
+): readonly string[] {
   const lines: string[] = [];
   if (files !== undefined) {
     const skipped = files.skipped === 0 ? '' : `, and skipped ${files.skipped} (binary, over 64 MiB or a submodule)`;
@@ -45,8 +53,9 @@ function searchedLines({ files, encrypted, history, unread }: Searched, isStaged
       `Searched ${counted(files.read, isStaged ? 'staged file' : 'tracked file')} of the whole repository${skipped}.`,
     );
   }
+  if (accepted !== undefined) lines.push(`Accepted by .gitattributes: ${shortList(accepted)}.`);
   if (encrypted > 0) lines.push(`Checked the recipients of ${counted(encrypted, 'SOPS file')}.`);
-  lines.push(history === undefined ? 'No history was searched.' : searchedHistoryText(history));
+  lines.push(history === undefined ? 'No history was searched.' : searchedHistoryText(history, true));
   if (unread.length > 0)
     lines.push(`Not searched for: the secrets of ${shortList(unread)}, which this check cannot read.`);
   return lines;

@@ -25,7 +25,8 @@ import {
   warnIfDataKeyStays,
   warnOfDroppedKeys,
 } from '../../../app/credentials/file-access.ts';
-import { searchedHistoryText, searchHistory, shortList } from '../../../app/credentials/history-search.ts';
+import { shortList } from '../../../app/credentials/history-findings.ts';
+import { searchedHistoryText, searchHistory } from '../../../app/credentials/history-search.ts';
 import { findRepositoryRoot, realPathOf } from '../../../app/project/repository.ts';
 import { plural } from '../../../base/plural.ts';
 import { readTextFile } from '../../../base/text-file.ts';
@@ -69,9 +70,16 @@ function reportComments(context: IchorContext, file: string): void {
 async function reportLeaks(context: IchorContext, file: string, plain: string): Promise<void> {
   const root = findRepositoryRoot(dirname(realPathOf(resolve(context.cwd, file))));
   if (root === undefined) return;
-  const { findings, searched } = await searchHistory(context, root, knownSecretsIn(file, plain));
-  if (searched !== undefined) say(context, searchedHistoryText(searched));
-  sayFindings(context, findings);
+
+  const secrets = knownSecretsIn(file, plain);
+  const { findings, searched } = await searchHistory(context, root, { secrets, byShape: false });
+
+  if (searched !== undefined) say(context, searchedHistoryText(searched, false));
+  // The file is encrypted, so this command has not failed.
+  sayFindings(
+    context,
+    findings.map((finding) => (finding.severity === 'error' ? { ...finding, severity: 'warning' } : finding)),
+  );
 }
 
 export async function runDecrypt(this: IchorContext, flags: { readonly to?: string }, file: string): Promise<void> {
