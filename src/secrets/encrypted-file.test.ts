@@ -3,10 +3,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { systemRandom } from '../base/system.ts';
-import { generateIdentity } from './age.ts';
+import { encryptAge, generateIdentity } from './age.ts';
 import { type Identities } from './identities.ts';
 import { decryptFile, encryptFile, rotateFile, setFileValue, updateRecipients } from './encrypted-file.ts';
 import { checkPlaintextSecrets } from './plaintext.ts';
+import { dataKeyOf, encryptSops, openSops, readBack } from './sops/file.ts';
 
 let folder: string;
 let alice: { readonly identity: string; readonly recipient: string };
@@ -66,6 +67,58 @@ describe('file encryption', () => {
     await expect(
       encryptFile({ path, recipients: [alice.recipient], identities: keysOf(alice), ...at }),
     ).rejects.toThrow('already encrypted');
+  });
+
+  test.each([
+    ['an end marker', 'a: one\n...\n'],
+    ['an indented map', '  a: one\n'],
+  ])('a file with %s would not open again, so it is left as it is, also if it is for others', async (_, text) => {
+    const path = file('keys.yaml', text);
+
+    await expect(encryptFile({ path, recipients: [bob.recipient], identities: keysOf(alice), ...at })).rejects.toThrow(
+      'would not open again',
+    );
+    expect(readFileSync(path, 'utf8')).toBe(text);
+  });
+
+  test('a file with a comment above its start marker opens again', async () => {
+    const text = '# A note.\n---\na: one\n';
+    const path = file('keys.yaml', text);
+
+    await encryptFile({ path, recipients: [alice.recipient], identities: keysOf(alice), ...at });
+
+    expect(new TextDecoder().decode(await decryptFile(path, keysOf(alice)))).toBe(text);
+  });
+
+  test.each(['app.sops.env', '.env', 'app.sops.json'])(
+    '%s is refused, but one that 0.7.0 wrote still works',
+    async (name) => {
+      const path = file(name, 'A=one\n');
+      const options = { path, recipients: [alice.recipient], identities: keysOf(alice), ...at };
+
+      await expect(encryptFile(options)).rejects.toMatchObject({ hint: expect.stringContaining('sops encrypt') });
+
+      writeFileSync(path, await encryptAge('A=one\n', { recipients: [alice.recipient], armor: true }));
+      await rotateFile(options);
+
+      expect(new TextDecoder().decode(await decryptFile(path, keysOf(alice)))).toBe('A=one\n');
+      expect(checkPlaintextSecrets([{ path, text: readFileSync(path, 'utf8') }])).toEqual([]);
+    },
+  );
+
+  test('no YAML is encrypted under the name of another format', async () => {
+    const encrypted = encryptSops('a: one\n', { recipients: [alice.recipient] }, { file: 'secrets.sops.json', ...at });
+
+    await expect(encrypted).rejects.toMatchObject({ hint: expect.stringContaining('.sops.yaml') });
+  });
+
+  test('the read-back rejects bytes whose keys are not those that were tried', async () => {
+    const recipients = [alice.recipient, bob.recipient];
+    const text = await encryptSops('a: one\n', { recipients }, { file: 'a.yaml', ...at });
+    const key = dataKeyOf(await openSops(text, 'a.yaml', await keysOf(alice)()));
+
+    await expect(readBack(text, key, 'a.yaml')).resolves.toBe(text);
+    await expect(readBack(text.replace(bob.recipient, 'null'), key, 'a.yaml')).rejects.toThrow('other keys');
   });
 
   test('binary content stays binary', async () => {

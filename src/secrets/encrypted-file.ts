@@ -1,6 +1,6 @@
 /**
- * Implements `ichor secrets encrypt`, `decrypt`, `rotate` and `recipients` for any secrets file. YAML uses SOPS, and everything else
- * whole-file age. Each change replaces the file atomically.
+ * Implements `ichor secrets encrypt`, `decrypt`, `rotate` and `recipients` for any secrets file. YAML uses SOPS, JSON and dotenv files
+ * are left to sops, and everything else uses whole-file age. Each change replaces the file atomically.
  */
 import { existsSync } from 'node:fs';
 import { extname } from 'node:path';
@@ -15,6 +15,7 @@ import { missingKeyHint, type Identities } from './identities.ts';
 import { createPrivateFile, readOptionalFile, replacePrivateFile } from './private-file.ts';
 import { findCreationRule } from './sops/creation-rules.ts';
 import {
+  dataKeyOf,
   decryptSops,
   encryptSops,
   isSopsText,
@@ -33,6 +34,7 @@ import { isEncryptedText } from './sops/cipher.ts';
 import { writtenObjects } from './written-values.ts';
 import { shellWord } from '../base/shell-word.ts';
 import { namesOf, recipientsOf } from './sops/data-key.ts';
+import { isFlatSopsText, refuseFlatSops, refuseNameOfOtherFormat, sopsEncryptCommand } from './sops/formats.ts';
 import { keysOfFile } from './sops/key-names.ts';
 import { alsoFor, onlyFor } from './sops/key-rule.ts';
 import { changeRecipients, refuseOtherKeys, rotateSops, withNewDataKey } from './sops/rekey.ts';
@@ -74,16 +76,18 @@ export async function encryptFile(options: EncryptFileOptions): Promise<Encrypte
   const text = textOf(content);
   const isSops = text !== undefined && isSopsText(text);
   if (isSops && readableSecrets(text).length > 0) return repairFile(options);
-  if (isAgeFile(content) || isSops) {
+  if (isAgeFile(content) || isSops || isFlatSopsText(text ?? '')) {
     throw new IchorError('invalid-input', `${path} is already encrypted`, {
       hint: 'Change its recipients or rotate its key instead.',
     });
   }
+  refuseNameOfOtherFormat(path, `Run \`${sopsEncryptCommand(path)}\`.`);
+
   const encryption = await encryptionOf(options);
   if (isYaml(path)) return encryptYaml(decodeText(content, path), encryption, options);
   if (encryption.recipients.length === 0)
     throw new IchorError('invalid-input', `${path} is no YAML file, and Ichor encrypts other files only for age keys`, {
-      hint: `Pass one with --age, or run \`sops encrypt --in-place ${shellWord(path)}\`.`,
+      hint: `Pass one with --age, or run \`${sopsEncryptCommand(path)}\`.`,
     });
   await replacePrivateFile(
     path,
@@ -161,6 +165,7 @@ export async function decryptFile(path: string, identities: () => Promise<Identi
     });
   }
   const text = textOf(content);
+  refuseFlatSops(text ?? '', path);
   if (text === undefined || !isSopsText(text))
     throw new IchorError('invalid-input', `${path} is not encrypted with SOPS or age`);
   return new TextEncoder().encode(await decryptSops(text, path, await identities()));
@@ -246,20 +251,35 @@ export function setFileValue(
   return withKeysAndLock(options, async (identities) => {
     const { path } = options;
     const context = contextOf(options);
-    const { opened, whyKeyStays } = await withNewDataKey(await openSealed(path, identities), context);
+    const before = await openSealed(path, identities);
+    if (before.document.collections[0]?.isFlow === true)
+      throw new IchorError('invalid-input', `${path} is a SOPS file in JSON format, in which Ichor sets no values`, {
+        hint: `Nothing was changed. Run \`sops edit ${shellWord(path)}\`.`,
+      });
+
+    const { opened, whyKeyStays } = await withNewDataKey(before, context);
     const text = setSopsValue(opened, keys, value, context);
     const { rule } = opened.metadata;
     const sealed = requireSealed(text, path, {
       isSecret: (at) => at.join('.') === keys.join('.') && !isMeantReadable(at),
       hint: `The file has the rule \`${rule.key}: ${rule.value}\`. Choose a key that it encrypts, or another file.`,
     });
-    await replacePrivateFile(path, await readBack(sealed, opened.metadata.keys, context));
+    await replacePrivateFile(path, await readBack(sealed, dataKeyOf(opened), path));
     return { whyKeyStays };
   });
 }
 
 async function openSealed(path: string, identities: Identities): Promise<OpenedSops> {
-  const opened = await openSops(textOf(readBytes(path)) ?? '', path, identities);
+  const content = readBytes(path);
+  if (isAgeFile(content))
+    throw new IchorError('invalid-input', `${path} is encrypted with age as a whole, and is not a SOPS file`, {
+      hint: 'Nothing was changed. `ichor secrets decrypt` opens it, and `ichor secrets rotate` encrypts it for other keys.',
+    });
+
+  const text = textOf(content) ?? '';
+  refuseFlatSops(text, path);
+
+  const opened = await openSops(text, path, identities);
   refuseFalselyEncrypted(opened.text, path);
   return opened;
 }

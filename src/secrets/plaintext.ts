@@ -6,11 +6,13 @@ import { shellWord } from '../base/shell-word.ts';
 import { readYamlDocuments } from '../base/yaml-text.ts';
 import type { Finding } from '../spec/finding.ts';
 import { handEditHint, isSopsText } from './sops/file.ts';
+import { readableVariables } from './flat-sops.ts';
+import { isFlatSopsText, isNamedForOtherFormat, sopsEncryptCommand } from './sops/formats.ts';
 import { ruleMatcher, ruleOf } from './sops/rules.ts';
 import { writtenObjects } from './written-values.ts';
 import { readableSecrets } from './readable.ts';
 import { readableComments } from './readable-comments.ts';
-import { byRule } from '../reference/rules/rules.ts';
+import { byRule, type RuleId } from '../reference/rules/rules.ts';
 
 export interface TrackedFile {
   readonly path: string;
@@ -34,11 +36,16 @@ export function commentFindings({ path, text }: TrackedFile): readonly Finding[]
     }));
 }
 
+/** Ichor 0.7.0 encrypted JSON and dotenv files in this form. */
+const WHOLE_AGE_FILE = /^\s*-----BEGIN AGE ENCRYPTED FILE-----[\s\w+/=]+-----END AGE ENCRYPTED FILE-----\s*$/;
+
 function checkFile({ path, text }: TrackedFile): Finding[] {
   // The pattern excludes `.sops.yaml` itself, which holds only encryption rules and is not secret.
   const isEncryptedByName = /.\.sops\.(?:ya?ml|json|env)$/.test(basename(path));
-  const hits = [...readableSecrets(text, { file: path })];
-  if (isEncryptedByName && !isSopsText(text)) {
+  const isDotenvOfSops = isEncryptedByName && path.endsWith('.env') && isFlatSopsText(text);
+  const hits = [...readableSecrets(text, { file: path }), ...(isDotenvOfSops ? readableVariables(text) : [])];
+
+  if (isEncryptedByName && !isSopsText(text) && !isDotenvOfSops && !WHOLE_AGE_FILE.test(text)) {
     hits.push({ offset: 0, rule: 'not-encrypted', what: 'content that its file name marks as encrypted, but that is' });
   }
   const whole = describe(text);
@@ -48,7 +55,10 @@ function checkFile({ path, text }: TrackedFile): Finding[] {
       severity: 'error',
       rule,
       message: `${path} holds ${what} in the clear${whole === undefined ? '' : `: it is ${whole}`}`,
-      hint: key !== undefined || whole === 'a secrets bundle' ? encryptHint(path, text, offset) : hintFor(path, whole),
+      hint:
+        key !== undefined || whole === 'a secrets bundle'
+          ? encryptHint(path, text, offset)
+          : hintFor(path, whole, rule),
       where: positionAt(path, text, offset),
     }));
 }
@@ -63,6 +73,9 @@ function describe(text: string): string | undefined {
 
 /** Ichor writes SOPS files of one YAML document. */
 function encryptHint(path: string, text: string, offset: number): string {
+  if (isFlatSopsText(text))
+    return 'Undo any edit by hand, and decrypt the file with sops. Then encrypt it again, without encrypted_regex or a similar option.';
+  if (path.endsWith('.env')) return `Encrypt the file: ${sopsEncryptCommand(path)}`;
   if (!/\.(?:ya?ml|json)$/.test(path))
     return `Run git rm --cached ${shellWord(path)} if the file is a stray copy. Otherwise encrypt it: ichor secrets encrypt ${shellWord(path)}`;
   if (isWrittenByHand(text, offset)) return handEditHint(path);
@@ -89,7 +102,9 @@ function isWrittenByHand(text: string, offset: number): boolean {
   }
 }
 
-function hintFor(path: string, whole: string | undefined): string {
+function hintFor(path: string, whole: string | undefined, rule: RuleId): string {
+  if (rule === 'not-encrypted' && whole === undefined && isNamedForOtherFormat(path))
+    return `Encrypt the file: ${sopsEncryptCommand(path)}`;
   if (whole !== undefined)
     return `The file can be regenerated from the secrets bundle. Run git rm --cached ${shellWord(path)}, and add the file to .gitignore.`;
   return 'Move the secret into an encrypted file, and use a reference instead. If the secret was ever pushed, rotate it.';

@@ -10,7 +10,7 @@ import { readOptionalFile, replacePrivateFile } from './private-file.ts';
 import { findCreationRule } from './sops/creation-rules.ts';
 import { replaceSopsContent } from './sops/edit.ts';
 import type { FileChange } from './encrypted-file.ts';
-import { isSopsText, openSops, readBack } from './sops/file.ts';
+import { dataKeyOf, isSopsText, openSops, readBack } from './sops/file.ts';
 import { hasValsReferences } from './vals.ts';
 import { refuseFalselyEncrypted, requireSealed } from './readable.ts';
 import { withNewDataKey } from './sops/rekey.ts';
@@ -49,7 +49,7 @@ export async function protectedText(
     const text = requireSealed(replaceSopsContent(opened, plain, context), path, {
       hint: 'Decrypt the file, and encrypt it again without encrypted_regex or similar options.',
     });
-    return { text: await readBack(text, opened.metadata.keys, context), whyKeyStays };
+    return { text: await readBack(text, dataKeyOf(opened), path), whyKeyStays };
   }
   if (/^\s*-----BEGIN AGE ENCRYPTED FILE-----/.test(present)) {
     const rule = await findCreationRule(path, readOptionalFile);

@@ -11,7 +11,7 @@ const LIST = 'test/real/conda.json';
 /** Where the program lies or would lie; undefined for one that does not come from there. `helm-3` is another version of `helm`. */
 export function condaPath(name: string, cache: string): string | undefined {
   const wanted = condaPackages()[name];
-  return wanted === undefined ? undefined : join(prefixOf(wanted, cache), 'bin', name.replace(/-\d+$/, ''));
+  return wanted === undefined ? undefined : join(prefixOf(wanted, cache), 'bin', name.replace(/-[\d.]+$/, ''));
 }
 
 /** Installs `NAME=VERSION` unless it is there, and gives the folder of its programs. */

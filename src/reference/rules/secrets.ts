@@ -39,7 +39,7 @@ export const SECRET_RULES = {
   'not-encrypted': [
     'error',
     'A file is named like an encrypted one, but is plain text.',
-    'Run `ichor secrets encrypt`.',
+    'Run `ichor secrets encrypt`, or `sops encrypt` for a JSON or dotenv file.',
   ],
   'plaintext-auth-key': [
     'error',

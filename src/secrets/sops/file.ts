@@ -8,10 +8,19 @@ import { shellWord } from '../../base/shell-word.ts';
 import type { Random } from '../../base/system.ts';
 import type { Identities } from '../identities.ts';
 import { decryptText, encryptText, isEncryptedText, additionalDataFor, type Decrypted } from './cipher.ts';
-import { ageKeysInstead, needsSops, newDataKey, recipientsOf, unwrapKey, type KeyContext } from './data-key.ts';
+import { ageKeysInstead, newDataKey, unwrapKey, type KeyContext } from './data-key.ts';
 import { readSopsDocument, type Comment, type Leaf, type SopsDocument } from './document.ts';
+import { refuseNameOfOtherFormat } from './formats.ts';
 import type { SopsEncryption } from './key-rule.ts';
-import { readMetadata, renderMetadata, SOPS_VERSION, type SopsKeys, type SopsMetadata } from './metadata.ts';
+import {
+  isSameKeys,
+  readMetadata,
+  renderMetadata,
+  SOPS_VERSION,
+  type SopsKeys,
+  type SopsMetadata,
+} from './metadata.ts';
+import type { DataKey } from './program.ts';
 import { DEFAULT_RULE, ruleMatcher, type EncryptionRule } from './rules.ts';
 import { applySplices, plainScalar, type Splice } from './splice.ts';
 import { macBytes, resolvePlain, type SopsValue } from './value.ts';
@@ -41,6 +50,8 @@ export interface OpenedLeaf {
 }
 
 export async function encryptSops(text: string, encryption: SopsEncryption, context: SopsContext): Promise<string> {
+  refuseNameOfOtherFormat(context.file);
+
   const document = readSopsDocument(text, context.file);
   if (document.metadata !== undefined) {
     throw new IchorError('invalid-input', `${context.file} is already encrypted`, {
@@ -73,13 +84,37 @@ export async function encryptSops(text: string, encryption: SopsEncryption, cont
     ),
     version: SOPS_VERSION,
   };
-  return readBack(encryptValues(document, isEncrypted, dataKey, context) + renderMetadata(metadata), keys, context);
+  const encrypted = encryptValues(document, isEncrypted, dataKey, context) + renderMetadata(metadata);
+
+  return readBack(encrypted, { dataKey, keys }, context.file);
 }
 
-/** Returns the new text of a file once it has opened, if its keys are those of `sops`. The user may not hold any of its plain age keys. */
-export async function readBack(text: string, keys: SopsKeys, { file, identities }: KeyContext): Promise<string> {
-  if (identities !== undefined && (await needsSops(recipientsOf(keys)))) await openSops(text, file, await identities());
+/**
+ * Returns the new text of a file once its bytes have opened as a later command will read them. They must have exactly the keys of `written`,
+ * which `newDataKey` has tried. The values are opened with its data key, so this needs no PIN, and works for a file that is only for others.
+ */
+export async function readBack(text: string, written: DataKey, file: string): Promise<string> {
+  const stored = Buffer.from(text).toString();
+
+  try {
+    await openDocuments(documentsIn(stored), file, async (keys) => {
+      if (!isSameKeys(keys, written.keys)) throw new IchorError('internal', 'its sops block has other keys');
+      return written.dataKey;
+    });
+  } catch (cause) {
+    if (!(cause instanceof IchorError)) throw cause;
+    throw new IchorError('invalid-input', `${file} would not open again once it is encrypted: ${cause.message}`, {
+      cause,
+      hint: 'Nothing was written. Ichor needs a YAML map that is not indented, and has no `...` line. For another layout, use sops.',
+    });
+  }
+
   return text;
+}
+
+/** The key under which an opened file is encrypted. */
+export function dataKeyOf({ dataKey, metadata }: OpenedSops): DataKey {
+  return { dataKey, keys: metadata.keys };
 }
 
 /** The text of a plain document with its values and comments encrypted. It ends in a newline, and has no sops block. */
@@ -104,7 +139,7 @@ export function encryptValues(
 
 /** Decrypts the file and verifies its MAC. If no key matches, the error lists the recipients and the key sources that were searched. */
 export async function openSops(text: string, file: string, identities: Identities): Promise<OpenedSops> {
-  const [opened] = await openDocuments([text], file, identities);
+  const [opened] = await openDocuments([text], file, (keys) => unwrapKey(keys, file, identities));
   if (opened === undefined) throw new IchorError('internal', `${file}: a SOPS file without a document`);
   return opened;
 }
@@ -113,7 +148,7 @@ export async function openSops(text: string, file: string, identities: Identitie
 async function openDocuments(
   texts: readonly string[],
   file: string,
-  identities: Identities,
+  unwrap: (keys: SopsKeys) => Promise<Uint8Array>,
 ): Promise<readonly OpenedSops[]> {
   let key: { readonly metadata: SopsMetadata; readonly dataKey: Uint8Array } | undefined;
   const opened: OpenedSops[] = [];
@@ -122,7 +157,7 @@ async function openDocuments(
     if (document.metadata === undefined)
       throw new IchorError('invalid-input', `${file} is not encrypted with SOPS: it has no sops block`);
     const metadata = readMetadata(document.metadata.value, file);
-    key ??= { metadata, dataKey: await unwrapKey(metadata.keys, file, identities) };
+    key ??= { metadata, dataKey: await unwrap(metadata.keys) };
     const { dataKey } = key;
     const isEncrypted = ruleMatcher(metadata.rule) ?? (() => undefined);
     const values = document.leaves.map((leaf) => openLeaf(leaf, isEncrypted(leaf.path), dataKey, file));
@@ -163,12 +198,19 @@ export function plainText(opened: OpenedSops): string {
 
 /** Also handles multi-document files, and unstructured files, whose text SOPS stores under `data`. */
 export async function decryptSops(text: string, file: string, identities: Identities): Promise<string> {
-  const texts = text.split(/^---\s*?\n/m).filter((part) => part.trim() !== '');
-  const opened = await openDocuments(texts.length > 1 ? texts : [text], file, identities);
+  const opened = await openDocuments(documentsIn(text), file, (keys) => unwrapKey(keys, file, identities));
   const [only, ...others] = opened[0]?.values ?? [];
   const isText = !/\.(ya?ml|json)$/.test(file) && only?.leaf.path.join('.') === 'data' && others.length === 0;
   if (isText && only.value.type === 'str') return only.value.text;
   return opened.map((one) => plainText(one)).join('---\n');
+}
+
+/** Comments above the first `---`, such as an editor's schema line, belong to the first document. */
+function documentsIn(text: string): readonly string[] {
+  const texts = text.split(/^---\s*?\n/m).filter((part) => part.trim() !== '');
+  const withValues = texts.filter((part) => /^\s*[^\s#]/m.test(part));
+
+  return withValues.length > 1 ? texts : [text];
 }
 
 /** Applies the splices, and updates only the timestamp and MAC in the sops block. `leaves` are the values after the edit. */

@@ -5,6 +5,7 @@
 import { isMap } from 'yaml';
 import { fieldsOf, isRecord, listField } from '../../base/record.ts';
 import { readYamlDocuments } from '../../base/yaml-text.ts';
+import { isFlatSopsText } from './formats.ts';
 import { isSopsText } from './metadata.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -60,7 +61,7 @@ export function keysOfFile(text: string): FileKeys | undefined {
       keys: keyNames(fieldsOf(block.toJSON())),
       needsSops: documents.length > 1 || listField(fieldsOf(block.toJSON()), 'key_groups').length > 0,
     };
-  return /^(?:sops_)?mac *= *ENC\[/m.test(text) ? { keys: flattenedKeys(text), needsSops: true } : undefined;
+  return isFlatSopsText(text) ? { keys: flattenedKeys(text), needsSops: true } : undefined;
 }
 
 function keysOfGroup(group: Fields): readonly string[] {

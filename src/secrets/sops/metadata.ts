@@ -67,16 +67,39 @@ export function readKeys(block: Readonly<Record<string, unknown>>): SopsKeys {
   const holders = groups.length > 0 ? groups : [block];
   const keys = holders.map((holder) => ageEntries(holder['age']));
   const threshold = Number(block['shamir_threshold']) || groups.length;
-  const lists = ['age', 'key_groups', ...OTHER_KEYS].filter((name) => recordsIn(block[name]).length > 0);
+
   return {
     age: keys.flat(),
     ...(groups.length > 0 && { keyGroups: { groups: keys, threshold } }),
     otherKeys: OTHER_KEYS.filter((key) => holders.some((holder) => recordsIn(holder[key]).length > 0)),
     fields: {
-      ...Object.fromEntries(lists.map((name) => [name, block[name]])),
-      ...(groups.length > 0 && { shamir_threshold: threshold }),
+      ...keyListsIn(block),
+      ...(groups.length > 0 && { key_groups: groups.map(keyListsIn), shamir_threshold: threshold }),
     },
   };
+}
+
+/**
+ * Keeps only the lists that have entries. sops before 3.13 gives a key group `hc_vault: null`, and Ichor 0.7.0 copied that into files, where
+ * it is read as a text that sops rejects.
+ */
+function keyListsIn(holder: Readonly<Record<string, unknown>>): Readonly<Record<string, unknown>> {
+  const lists = ['age', ...OTHER_KEYS].map((name) => [name, recordsIn(holder[name])] as const);
+
+  return Object.fromEntries(lists.filter(([, entries]) => entries.length > 0));
+}
+
+/** Compares all that unwraps the data key. The order of entries and the white space around a value do not matter. */
+export function isSameKeys(left: SopsKeys, right: SopsKeys): boolean {
+  return canonicalText(left.fields) === canonicalText(right.fields);
+}
+
+function canonicalText(value: unknown): string {
+  if (Array.isArray(value)) return `[${value.map(canonicalText).toSorted().join()}]`;
+  if (!isRecord(value)) return JSON.stringify(typeof value === 'string' ? value.trim() : value);
+
+  const entries = Object.entries(value).map(([name, inner]) => `${name}:${canonicalText(inner)}`);
+  return `{${entries.toSorted().join()}}`;
 }
 
 export function keysOfAge(age: readonly AgeEntry[]): SopsKeys {

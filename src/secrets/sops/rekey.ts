@@ -62,7 +62,9 @@ export async function changeRecipients(
   const isRemoval = kept.length < metadata.keys.age.length;
   const add = async (): Promise<string> => {
     const keys = keysOfAge([...kept, ...(await wrapKey(opened.dataKey, added, kept.length > 0))]);
-    return applySplices(opened.text, [metadataSplice(opened, { ...metadata, keys })]);
+    const text = applySplices(opened.text, [metadataSplice(opened, { ...metadata, keys })]);
+
+    return readBack(text, { dataKey: opened.dataKey, keys }, opened.file);
   };
   if (isAllAge && !isRemoval && !(await needsSops({ ...wanted, recipients: added }))) return { text: await add() };
   try {
@@ -78,7 +80,7 @@ export async function changeRecipients(
 
 async function encryptAgain(opened: OpenedSops, wanted: SopsRecipients, context: SopsContext): Promise<string> {
   const key = await newDataKey(wanted, context);
-  return readBack(reencrypt(opened, key, context).text, key.keys, context);
+  return readBack(reencrypt(opened, key, context).text, key, context.file);
 }
 
 /** How sops gives a file the keys of its rule. `updatekeys` alone would keep the data key. */

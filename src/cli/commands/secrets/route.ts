@@ -154,7 +154,7 @@ const encrypt = buildCommand<CipherFlags, [string], IchorContext>({
     },
     positional: fileArgument,
   },
-  docs: { brief: 'Encrypt a file in place: YAML with SOPS, other files with age' },
+  docs: { brief: 'Encrypt a file in place: YAML with SOPS, other files except JSON and .env with age' },
 });
 
 const decrypt = buildCommand<{ readonly to?: string }, [string], IchorContext>({
