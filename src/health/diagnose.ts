@@ -21,6 +21,7 @@ import { adviseByOrigin } from './origin/advice.ts';
 import { differencesBeside } from './origin/differences.ts';
 import { cureKey } from './origin/undo.ts';
 import { upgradeEvidence } from './older-reports.ts';
+import { MAY_BE_EDIT, mayBeEdit } from './possible-edits.ts';
 import { isRepeatedFinding } from './rules/upkeep/plan-finding.ts';
 import { withAccess } from './without-file/commands.ts';
 import { rulesWithoutFile } from './without-file/rules.ts';
@@ -258,7 +259,7 @@ function causeOf(
     ...(group.some(({ mayPass }) => mayPass) && { mayPass: true }),
     why: rule.why,
     evidence: [...new Set(lines)].slice(0, MAX_EVIDENCE_LINES),
-    remedy: text,
+    remedy: mayBeEdit(rule.id, fault.nodes, evidence.pending) ? `${text} ${MAY_BE_EDIT}` : text,
     commands,
     consequences: groupIdenticalFaults(following).map(faultOf),
   };

@@ -9,6 +9,8 @@ import { volumeNameOf } from '../talos/volume-ids.ts';
 export interface PendingEdits {
   /** The running nodes that have edits. */
   readonly nodes: readonly PendingOnNode[];
+  /** The nodes with a difference that only a record of values could tell from a fault. It counts as a fault. */
+  readonly undecidedNodes?: readonly string[];
   /** The nodes of the file that have never joined. */
   readonly newNodes: readonly string[];
   /** The machines that still work, but are no longer in the file. */

@@ -134,6 +134,8 @@ describe.each(FAULTS)('%s on %s', (_, talos, cause, alarms) => {
 
   test('is reported with a record of 0.6.0, and after runs that do not repair it', async () => {
     await asRecordedBy060(home);
+    expect((await home.status()).evidence.pending?.changes).toEqual([]);
+
     for (let runs = 0; runs < 3; runs += 1) {
       expect(await alarmsOf(home)).toEqual(expect.arrayContaining([...alarms]));
       await home.using((one) => one.apply({ nodes: new Set(['cp']) }, new AbortController().signal));

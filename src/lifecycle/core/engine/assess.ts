@@ -16,6 +16,7 @@ import type { Cluster } from '../../../spec/model.ts';
 import { windowStateAt } from '../plan/maintenance-window.ts';
 import { ESTIMATES_MS } from '../step/estimates.ts';
 import type { PendingEdits } from '../../../health/pending-edits.ts';
+import { notePossibleEdits } from '../../../health/possible-edits.ts';
 import { clusterFindings } from '../plan/cluster-findings.ts';
 
 export interface Planned {
@@ -68,7 +69,9 @@ export async function assess(
 
 export async function assessOnce(deps: AssessDeps, checksMs: number, known?: Planned): Promise<Assessment> {
   const first = known ?? (await deps.read());
-  const { conditions, input, hasWaited } = await deps.verify(checksMs, await deps.findPending?.(first));
+  const pending = await deps.findPending?.(first);
+  const { conditions: checked, input, hasWaited } = await deps.verify(checksMs, pending);
+  const conditions = notePossibleEdits(checked, pending);
   // etcd may have come up between the observation and the checks.
   const isOutdated =
     conditions.every(({ state }) => state !== 'failed') &&

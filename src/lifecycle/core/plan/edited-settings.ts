@@ -1,5 +1,5 @@
 /** Selects the differences that an edit of the file has caused, as opposed to a change on the node. */
-import { valueOf, type NodeObservation } from '../../../observe/facts/observation.ts';
+import { valueOf, type ConfigObservation, type NodeObservation } from '../../../observe/facts/observation.ts';
 import { enclosingIds } from '../../../observe/machine-config/applied-settings.ts';
 import type { AppliedValues } from '../../../observe/machine-config/applied-values.ts';
 import { settingValuesIn, type ConfigDifference } from '../../../observe/machine-config/diff.ts';
@@ -27,11 +27,14 @@ export function editedSettings(
   const changed = new Set(values.flatMap(([id, value]) => (applied.hasOtherThan(id, value) ? digest(id) : [])));
   // A missing list or document is one difference, but the record has its entries.
   const known = new Set([...new Set(values.flatMap(([id]) => (applied.has(id) ? enclosingIds(id) : [])))].map(digest));
-  // The record names the settings of a rewritten config by their older fields.
-  const isRenamed = (document: string): boolean =>
-    config?.isRewritten === true && SUCCESSORS.some(({ kind }) => kind === document.split('/')[0]);
-  return settings.filter(({ change, document, place = '', to }) => {
+  return settings.filter((setting) => {
+    const { change, place = '', to } = setting;
     if (change === 'changed') return changed.has(place) && !(hasSamples && to?.includes(SECRET) !== false);
-    return change === 'removed' || !(known.has(place) || isRenamed(document));
+    return change === 'removed' || !(known.has(place) || isRenamedSetting(config, setting));
   });
+}
+
+/** The record names the settings of a rewritten config by their older fields. */
+export function isRenamedSetting(config: ConfigObservation | undefined, { document }: ConfigDifference): boolean {
+  return config?.isRewritten === true && SUCCESSORS.some(({ kind }) => kind === document.split('/')[0]);
 }

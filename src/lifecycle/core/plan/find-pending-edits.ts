@@ -12,8 +12,9 @@ import { hostOfUrl } from '../../../spec/ip.ts';
 import { controlPlanes, type Cluster, type Endpoint } from '../../../spec/model.ts';
 import { traitsOf } from '../step/step-kind.ts';
 import { editedSettings, type EditSource } from './edited-settings.ts';
-import type { AppliedRecord } from '../../../observe/machine-config/applied-settings.ts';
+import { confirmedMarks, type AppliedRecord } from '../../../observe/machine-config/applied-settings.ts';
 import { nodesText, settingsText } from './pending-text.ts';
+import { unrecordedSettings } from './unrecorded-settings.ts';
 import { isEmpty, type Plan } from './plan.ts';
 import { imageFaults, imageValue, isImageNew, isInstallerChange } from './pending-image.ts';
 import { AppliedValues, IMAGE_ID } from '../../../observe/machine-config/applied-values.ts';
@@ -30,7 +31,11 @@ export interface PendingInput extends EditSource {
 
 export async function findPendingEdits(input: PendingInput): Promise<PendingEdits> {
   const { cluster, observation, plan, hasSamples } = input;
-  const compared = await Promise.all(comparedNodes(input).map((node) => provenEdits(node, input)));
+  const judged = await Promise.all(comparedNodes(input).map((node) => provenEdits(node, input)));
+  const compared = withEndpointOfNewVip(cluster, judged);
+  const undecidedNodes = judged.flatMap(({ proven, undecided }) =>
+    undecided && hasEdits(undecided) ? proven.name : [],
+  );
   const nodes = compared.filter(hasEdits);
   const newNodes = await findNewNodes(input);
   const addons = [...plan.steps, ...(plan.held ?? []).map(({ step }) => step)].flatMap((step) =>
@@ -39,6 +44,7 @@ export async function findPendingEdits(input: PendingInput): Promise<PendingEdit
   const runningEndpoint = runningEndpointOf(compared);
   return {
     nodes,
+    ...(undecidedNodes.length > 0 && { undecidedNodes }),
     newNodes,
     removedNodes: unlistedMachines(cluster, observation).flatMap(({ name, isRunning }) => (isRunning ? name : [])),
     newAddons: addons.flatMap(({ name, isUpdate }) => (isUpdate ? [] : name)),
@@ -74,22 +80,50 @@ function comparedNodes({ cluster, images, observation, plan }: PendingInput): re
   });
 }
 
+interface JudgedNode {
+  readonly proven: PendingOnNode;
+  /** The other differences, if the node's record has no values. Each is either an edit or a fault. */
+  readonly undecided?: PendingOnNode;
+}
+
 /** Keeps what differs from the record of applied values. Reads the record only if the node differs from the file. */
-async function provenEdits(node: PendingOnNode, input: PendingInput): Promise<PendingOnNode> {
+async function provenEdits(node: PendingOnNode, input: PendingInput): Promise<JudgedNode> {
   const { name } = node;
   const [seen, image] = [nodeIn(input.observation, name), input.images.get(name)];
-  if (seen === undefined || !hasEdits(node)) return node;
+  if (seen === undefined || !hasEdits(node)) return { proven: node };
+
   const record = await input.readRecord();
   const applied = AppliedValues.of(record?.values?.get(recordedName(seen, record)), input.digest);
-  if (applied === undefined)
-    return { name, hasNewImage: false, settings: node.settings.filter(({ change }) => change === 'removed') };
+
+  if (applied === undefined) {
+    const confirmed = confirmedMarks(record, recordedName(seen, record));
+    const settings = unrecordedSettings(input, seen, node.settings, confirmed);
+    const undecided = { ...node, settings: node.settings.filter((setting) => !settings.includes(setting)) };
+
+    return { proven: { name, hasNewImage: false, settings }, ...(confirmed.size > 0 && { undecided }) };
+  }
+
   const hasNewImage = node.hasNewImage && image !== undefined && applied.hasOtherThan(IMAGE_ID, imageValue(image));
-  return {
+  const proven = {
     name,
     hasNewImage,
     ...(hasNewImage && { imageFaults: imageFaults(seen, image, applied) }),
     settings: editedSettings(input, seen, node.settings, applied),
   };
+
+  return { proven };
+}
+
+/** The endpoint cannot have been a VIP that no control plane was given, so that edit needs no record of values. */
+function withEndpointOfNewVip(cluster: Cluster, judged: readonly JudgedNode[]): readonly PendingOnNode[] {
+  const nodes = judged.map(({ proven }) => proven);
+  const { vip } = cluster.network;
+  if (vip !== cluster.endpoint.host || !isVipAdded(cluster, nodes, vip)) return nodes;
+
+  return judged.map(({ proven, undecided }) => ({
+    ...proven,
+    settings: [...proven.settings, ...(undecided?.settings.filter(isEndpointChange) ?? [])],
+  }));
 }
 
 function hasEdits({ hasNewImage, settings }: PendingOnNode): boolean {
@@ -118,7 +152,10 @@ function runningEndpointOf(nodes: readonly PendingOnNode[]): Endpoint | undefine
 /** A VIP that the nodes use as their endpoint is never new: its absence is an outage. */
 function isVipNew(cluster: Cluster, nodes: readonly PendingOnNode[], { host }: Endpoint): boolean {
   const { vip } = cluster.network;
-  if (vip === undefined || vip === host) return false;
+  return vip !== undefined && vip !== host && isVipAdded(cluster, nodes, vip);
+}
+
+function isVipAdded(cluster: Cluster, nodes: readonly PendingOnNode[], vip: string): boolean {
   const planes = nodes.filter(({ name }) => controlPlanes(cluster).some((plane) => plane.name === name));
   return planes.length > 0 && planes.every(({ settings }) => settings.some((one) => introducesVip(vip, one)));
 }
