@@ -35,16 +35,21 @@ const PATTERNS: readonly { readonly rule: RuleId; readonly what: string; readonl
   },
 ];
 
+/** Every shape has one of these words. Few texts do, and one pass over the history costs a third of a pass for each shape. */
+const ANY_SHAPE = /SECRET-KEY-|tskey-|token|encryptionsecret|-----BEGIN|LS0tLS1/i;
+
 export function secretsByShape(text: string): readonly ShapedSecret[] {
   return shapedTextsIn(text).map(({ offset, rule, what }) => ({ offset, rule, what }));
 }
 
 /** Like `secretsByShape`, with the values. The result must not reach any output. */
 export function shapedTextsIn(text: string): readonly ShapedText[] {
+  if (!ANY_SHAPE.test(text)) return [];
+
   const hits: ShapedText[] = [];
 
   for (const { rule, what, pattern } of PATTERNS) {
-    for (const match of matchesIn(text, pattern)) {
+    for (const match of text.matchAll(pattern)) {
       const [whole, secret = whole] = match;
       hits.push({ offset: match.index + whole.length - secret.length, rule, what, text: secret });
     }
@@ -59,19 +64,14 @@ const PEM_KEY =
 
 /** Finds private keys as PEM, and as base64-encoded PEM, which Talos and Kubernetes use. */
 function keysIn(text: string): readonly ShapedText[] {
-  const encoded = matchesIn(text, BASE64_PEM).filter(([written]) =>
+  const encoded = [...text.matchAll(BASE64_PEM)].filter(([written]) =>
     parsePem(Buffer.from(written, 'base64').toString('latin1')).some(({ label }) => label.endsWith('PRIVATE KEY')),
   );
 
-  return [...matchesIn(text, PEM_KEY), ...encoded].map((match) => ({
+  return [...text.matchAll(PEM_KEY), ...encoded].map((match) => ({
     offset: match.index,
     rule: 'plaintext-key',
     what: 'a private key',
     text: match[0],
   }));
-}
-
-/** Few texts have a match, and `matchAll` copies its pattern for each call. */
-function matchesIn(text: string, pattern: RegExp): readonly RegExpExecArray[] {
-  return text.search(pattern) < 0 ? [] : [...text.matchAll(pattern)];
 }
