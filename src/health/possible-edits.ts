@@ -6,7 +6,7 @@ import type { Condition } from './condition.ts';
 import type { PendingEdits } from './pending-edits.ts';
 
 export const MAY_BE_EDIT =
-  'This may be only an edit of the cluster file that is not applied yet. The record in the cluster has no values, as after Ichor 0.6.0, so Ichor cannot tell. `ichor apply` applies the file, and records them.';
+  'This may be only an edit of the cluster file that is not applied yet. The record in the cluster has no values, as after Ichor 0.6.0, so Ichor cannot tell. `ichor apply` applies the file, and records its values.';
 
 /** The rules and checks that an edit of a value or of the image can trip. The checks of the stage `parts` count too. */
 const RULES: ReadonlySet<string> = new Set([
