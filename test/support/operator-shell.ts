@@ -65,6 +65,7 @@ export async function operatorShell(text: string, env: Readonly<Record<string, s
     folder,
     simulation,
     proxmox,
+    fetchImages: factories.fetch,
     witness: await witnessOf(simulation, bundle, cluster.endpoint.host),
     /** Runs a command to its end, which must have this exit code. Resolves with all that it printed, in one line. */
     async ichor(words: string, code = 0): Promise<string> {

@@ -29,6 +29,8 @@ export interface Place {
   readonly computer?: string | undefined;
   /** Ichor takes the machines for real ones, and so resolves secret references. It still reaches only the simulation. */
   readonly looksReal?: boolean;
+  /** No Kubernetes API server is reachable from this computer. */
+  readonly isWithoutKubernetes?: boolean | undefined;
   /** The address at which a connection to this host arrives, as behind NAT. */
   readonly route?: (host: string) => string;
   /** Gets the method and path of each request to Kubernetes. */
@@ -109,6 +111,7 @@ function environmentOf(
     fetchImages,
     computer = 'state',
     looksReal,
+    isWithoutKubernetes = false,
     onRequest,
     route = (host) => host,
   }: Place,
@@ -122,7 +125,8 @@ function environmentOf(
     connect: (host, ...call) => (isCutOff() ? cutOff() : whole.connect(route(host), ...call)),
     send(request) {
       onRequest?.(`${request.method ?? 'GET'} ${request.path}`);
-      return isCutOff() ? Promise.reject(cutOff()) : whole.send({ ...request, host: route(request.host) });
+      if (isCutOff() || isWithoutKubernetes) return Promise.reject(cutOff());
+      return whole.send({ ...request, host: route(request.host) });
     },
   };
   return {
