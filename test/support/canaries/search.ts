@@ -1,5 +1,6 @@
 /** Finds canaries in what Ichor printed, wrote or sent, and decides which of them are leaks. */
 import { gunzipSync } from 'node:zlib';
+import { visibilityOf } from '../../../src/talos/settings/table.ts';
 import { CANARY_PATTERN, type Canary, type Origin } from './planting.ts';
 
 /**
@@ -52,8 +53,8 @@ export function mayAppear(canary: Canary, origin: Origin, audience: Audience): b
   return isPublic(canary) || (origin === 'clear' && audience === 'review');
 }
 
-function isPublic({ path }: Canary): boolean {
-  return /(?:name|address(?:es)?|subnets?|servers|ip|gateway|sans|image|interfaces?|links?)(?:\[\d+])?$/i.test(path);
+function isPublic(canary: Canary): boolean {
+  return visibilityOf(canary) === 'public';
 }
 
 /** One line for each leaked canary, below the place where it was found. Empty if nothing leaked. */
