@@ -142,7 +142,10 @@ function isQuotable(text: string): boolean {
 function textsOfLeaf({ document, keys, text }: ConfigLeaf): readonly string[] {
   const isKernelValue = memoryOf(settingAt(document, keys)) === 'kernel';
 
-  return [text, ...keys.filter((key) => key.includes('.') && !isKernelValue)];
+  // Kubernetes and Talos report an address without its prefix length.
+  const address = /^([\da-f.:]+)\/\d+$/i.exec(text)?.slice(1) ?? [];
+
+  return [text, ...address, ...keys.filter((key) => key.includes('.') && !isKernelValue)];
 }
 
 /** The value, and what a plan shows of it if the user has written it, such as the host of a URL. */

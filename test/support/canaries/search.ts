@@ -2,6 +2,8 @@
 import { gunzipSync } from 'node:zlib';
 import { visibilityOf } from '../../../src/talos/settings/table.ts';
 import { CANARY_PATTERN, type Canary, type Origin } from './planting.ts';
+import { matchSettings, anyOf } from '../../../src/talos/settings/setting.ts';
+import { HOSTNAME } from '../../../src/talos/settings/rows/network.ts';
 
 /**
  * - `review`: what a command with the cluster file prints, and a saved plan. It may repeat the file's own clear text.
@@ -14,6 +16,8 @@ export interface Sighting {
   /** The canary's text. */
   readonly text: string;
   readonly audience: Audience;
+  /** The command only printed it, and had neither the reference nor a record of its former values. */
+  readonly isPrintedUnknowingly?: boolean;
   /** The output, file or object. */
   readonly place: string;
   /** The stage of the test and the command after which the canary was there. */
@@ -46,12 +50,16 @@ function decodings(content: Buffer, depth = 0): readonly string[] {
 }
 
 /** Whether the rule of secrecy lets the canary appear for this audience. */
-export function mayAppear(canary: Canary, origin: Origin, audience: Audience): boolean {
+export function mayAppear(canary: Canary, origin: Origin, { audience, isPrintedUnknowingly }: Sighting): boolean {
   if (audience === 'cluster file') return isPublic(canary);
-  if (origin === 'reference') return false;
+  if (NAMES.is(canary)) return true;
+  if (origin === 'reference') return isPrintedUnknowingly === true && isPublic(canary);
 
   return isPublic(canary) || (origin === 'clear' && audience === 'review');
 }
+
+/** Without a file, the names of the cluster and of its nodes come from the configs. No report can be read without them. */
+const NAMES = anyOf(HOSTNAME, matchSettings('cluster.clusterName', 'KubeClusterConfig.clusterName'));
 
 function isPublic(canary: Canary): boolean {
   return visibilityOf(canary) === 'public';
@@ -62,9 +70,10 @@ export function describeLeaks(sightings: readonly Sighting[], canaries: readonly
   const byText = new Map(canaries.map((canary) => [canary.text, canary]));
   const linesByPlace = new Map<string, Map<string, string>>();
 
-  for (const { text, audience, place, occasion, excerpt } of sightings) {
+  for (const sighting of sightings) {
+    const { text, place, occasion, excerpt } = sighting;
     const canary = byText.get(text);
-    if (canary === undefined || mayAppear(canary, origin, audience)) continue;
+    if (canary === undefined || mayAppear(canary, origin, sighting)) continue;
 
     const field = `${canary.document.split('/')[0]} ${canary.path}`;
     const group = place.replace(/\w{16}\.ndjson$/, '*.ndjson');

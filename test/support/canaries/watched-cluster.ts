@@ -57,15 +57,19 @@ export async function watchedCluster(talos: string) {
   const requests: string[] = [];
   let env: Record<string, string> = {};
   let stage = 'bring-up';
+  let hasVariables = false;
+  /** False once values have reached the node without Ichor, which therefore has no digest of them. */
+  let areValuesRecorded = true;
 
   /** Searches each content only once. */
-  function search(content: string | Buffer, place: string, audience: Audience, command: string): void {
+  function search(content: string | Buffer, place: string, audience: Audience, command: string): readonly Sighting[] {
     const text = content.toString('latin1');
-    if (searched.get(place) === text) return;
+    if (searched.get(place) === text) return [];
 
     searched.set(place, text);
     if (bundleSecrets.some((secret) => text.includes(secret))) placesWithBundleSecrets.push(`${place} (${stage})`);
-    sightings.push(...findCanaries(content, { place, audience, occasion: `${stage}: ichor ${command}` }));
+
+    return findCanaries(content, { place, audience, occasion: `${stage}: ichor ${command}` });
   }
 
   function searchFiles(command: string): void {
@@ -73,7 +77,7 @@ export async function watchedCluster(talos: string) {
       const path = relative(folder, join(entry.parentPath, entry.name));
       if (!entry.isFile() || path.startsWith(REFERENCES)) continue;
 
-      search(readFileSync(join(folder, path)), `the file ${path}`, audienceOfFile(path), command);
+      sightings.push(...search(readFileSync(join(folder, path)), `the file ${path}`, audienceOfFile(path), command));
     }
   }
 
@@ -88,7 +92,7 @@ export async function watchedCluster(talos: string) {
       for (const object of isRecord(list) && Array.isArray(list['items']) ? list['items'] : [])
         for (const [path, text] of leaves(object, '')) {
           const part = `${kind}/${object.metadata.name} ${path}`;
-          if (!ASKED_FOR.some((pattern) => pattern.test(part))) search(text, part, 'other', command);
+          if (!ASKED_FOR.some((pattern) => pattern.test(part))) sightings.push(...search(text, part, 'other', command));
         }
     }
   }
@@ -130,7 +134,10 @@ export async function watchedCluster(talos: string) {
       ...(outage.isWithoutKubernetes === true ? ['without Kubernetes'] : []),
     ].join(', ');
 
-    search(outcome.output, `the output of ${shortCommand}`, audienceOfOutput(command), described);
+    const hasReferences = hasVariables && !command.includes('--talosconfig');
+    const hasRecord = areValuesRecorded && outage.isWithoutKubernetes !== true;
+    const found = search(outcome.output, `the output of ${shortCommand}`, audienceOfOutput(command), described);
+    sightings.push(...found.map((sighting) => ({ ...sighting, isPrintedUnknowingly: !hasReferences && !hasRecord })));
     searchFiles(described);
     if (requests.some((request) => !request.startsWith('GET '))) await searchKubernetes(described);
 
@@ -165,6 +172,7 @@ export async function watchedCluster(talos: string) {
 
     /** Rewrites the cluster file with these further keys. */
     writeClusterFile(keys: object): void {
+      hasVariables = Object.keys(keys).length > 0;
       write('cluster.yaml', plainFile + (Object.keys(keys).length === 0 ? '' : stringify(keys, { lineWidth: 0 })));
     },
 
@@ -183,6 +191,7 @@ export async function watchedCluster(talos: string) {
 
     /** Sends a config as `talosctl apply-config` does, and gives the node time to act on it. */
     async applyByHand(config: string): Promise<void> {
+      areValuesRecorded = false;
       await witness.ask(NODE, (session) => session.applyConfiguration({ config, mode: 'auto' }));
       await settle();
 
