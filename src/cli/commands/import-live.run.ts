@@ -34,6 +34,7 @@ import { SECRET, leavesOfDocument } from '../../talos/settings/shown.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { visibilityOf } from '../../talos/settings/table.ts';
 import { settingAt } from '../../talos/settings/setting.ts';
+import { learnFormerSecrets } from '../../app/import/former-secrets.ts';
 
 interface RunningConfig {
   readonly node: string;
@@ -64,13 +65,15 @@ export async function runImportLive(
     throw new IchorError('invalid-input', 'the cluster file changed while the node was being read');
   // Fails if a variable is unavailable, since its value could then end up in the file.
   if (cluster.variables !== undefined && !isSimulated) await openFeatures(this, cluster, { fetchesEphemeral: false });
+  await learnFormerSecrets(this, { cluster, environment });
+
   const running = { ...read, config: this.redactor.redact(read.config) };
   const bundle = await sampleBundle(cluster.talos, this.random);
   const found = await differencesOf({ cluster, bundle, running });
   const chosen =
     names.length === 0 ? found.filter(originatesOnNode) : names.map((name) => findDifferenceByName(found, name, node));
   const taken = chosen.filter(
-    (difference) => !looksSecret(running, difference) && (names.length > 0 || isPublic(running, difference)),
+    (difference) => !looksSecret(running, difference) && (names.length > 0 || isPublic(this, running, difference)),
   );
   for (const difference of chosen.filter((one) => !taken.includes(one))) say(this, whySkipped(running, difference));
   if (taken.length === 0) {
@@ -142,11 +145,15 @@ function looksSecret({ config }: RunningConfig, difference: ConfigDifference): b
   return text.includes(SECRET) || text.includes(REDACTED);
 }
 
-/** Free text, such as a udev rule, is written into the cluster file only if the user has named the setting. */
-function isPublic({ config }: RunningConfig, difference: ConfigDifference): boolean {
-  return patchesFor(config, [placeOf(difference)])
-    .flatMap((patch) => leavesOfDocument(difference.document, patch))
-    .every(({ document, keys }) => visibilityOf(settingAt(document, keys)) === 'public');
+/** Free text, and a value that may be a former variable's, is written into the cluster file only if the user has named the setting. */
+function isPublic({ redactor }: IchorContext, { config }: RunningConfig, difference: ConfigDifference): boolean {
+  const patches = patchesFor(config, [placeOf(difference)]);
+  const leaves = patches.flatMap((patch) => leavesOfDocument(difference.document, patch));
+
+  return (
+    leaves.every(({ document, keys }) => visibilityOf(settingAt(document, keys)) === 'public') &&
+    redactor.redactForStorage(patches) === patches
+  );
 }
 
 function whySkipped(running: RunningConfig, difference: ConfigDifference): string {
