@@ -157,7 +157,7 @@ export const RECORDS = {
     on: 'Node',
     version: 1,
     holds:
-      'the restarts that an edit still needs, and what the node keeps of earlier settings; it counts until the next boot',
+      'the restarts that an edit still needs, and what the node keeps of earlier settings, with keyed digests of the values; it counts until the next boot',
     removed: 'with its last entry, or with the Node',
   },
   ownedTaints: {

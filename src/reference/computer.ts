@@ -49,7 +49,7 @@ export const LOCAL_FILES: Readonly<Record<string, readonly [holds: string, ifDel
     'Safe when no run is active. Ichor takes over the lock of a dead process.',
   ],
   'STATE/CLUSTER/runs/RUN.ndjson': [
-    'The journal of one run, or of a boot server. It has no secrets.',
+    'The journal of one run, or of a boot server. It has no secrets, and a keyed digest in place of each config value that is not public.',
     'You lose the history, and a boot server forgets its leases and armed nodes.',
   ],
   'STATE/CLUSTER/records/': [

@@ -45,3 +45,7 @@ test('only the list of records names what Ichor writes into a cluster', () => {
     linesWith(/['`]ichor\.dev\//, (path) => !['kubernetes/records.ts', 'sim/cluster/probe-pods.ts'].includes(path)),
   ).toEqual([]);
 });
+
+test('only the file that shows values imports the frozen guesses', () => {
+  expect(linesWith(/\/guesses\.ts'/, (path) => path !== 'talos/settings/shown.ts')).toEqual([]);
+});

@@ -13,7 +13,7 @@ describe('the lint rules of the house', () => {
 
   beforeEach(() => {
     dir = mkdtempSync(join(tmpdir(), 'ichor-lint-'));
-    for (const file of ['.oxlintrc.json', 'package.json', 'tools/lint/plugin.js'])
+    for (const file of ['.oxlintrc.json', 'package.json', 'tools/lint/plugin.js', 'tools/lint/setting-strings.js'])
       cpSync(join(root, file), join(dir, file));
   });
   afterEach(() => rmSync(dir, { recursive: true, force: true }));
@@ -136,6 +136,24 @@ describe('the lint rules of the house', () => {
     expect(report.match(/^src[^:]+:\d+(?=.*no-unredacted-output)/gm)?.toSorted()).toEqual(
       ways.map((_, index) => `src/server/other.ts:${index + 1}`),
     );
+  });
+
+  it("refuses a test on a setting's strings outside the table of settings", () => {
+    const testing = (condition: string): string =>
+      `export const x = (one: ConfigDifference, document: string, path: string) => ${condition};\n`;
+
+    const report = lint({
+      'src/health/wrong-1.ts': testing("one.document === 'v1alpha1'"),
+      'src/health/wrong-2.ts': testing("path.startsWith('provisioning')"),
+      'src/health/wrong-3.ts': testing('/^Link/.test(document)'),
+      'src/health/wrong-4.ts': "export const x = (path: string) => path === 'machine.type';\n",
+      'src/health/right-1.ts': testing('one.document === document && one.path === path'),
+      'src/health/right-2.ts': "export const x = (path: string) => path.startsWith('/var');\n",
+      'src/talos/settings/right.ts': testing("path === ''"),
+    });
+
+    expect(report.match(/wrong-\d\.ts.*no-setting-strings/g)).toHaveLength(4);
+    expect(report).not.toMatch(/right.*no-setting-strings/);
   });
 
   it('refuses a cycle', () => {

@@ -1,4 +1,4 @@
-/** The rows of `change-effects.ts` that promise no reboot, and that no sample tries. Their effect was only read in Talos' source. */
+/** The rows of the table of settings that promise no reboot, and that no sample tries. Their effect was only read in Talos' source. */
 
 export const ONLY_READ: readonly string[] = `
   BGPInstanceConfig BondConfig CRIBaseRuntimeSpecConfig ContainerConfig DHCPv4Config DHCPv6Config DiscoveryServiceConfig

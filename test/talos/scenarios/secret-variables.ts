@@ -16,6 +16,8 @@ export const secretVariables: Scenario = {
     lab.edit((file) => {
       file['variables'] = variables;
       file.patches.push({ machine: { nodeLabels: { 'example.org/site': 'talos.${DOMAIN}' } } });
+      // Running pods keep their search domains, so this edit is recorded on the Node.
+      file.patches.push({ machine: { network: { searchDomains: ['${DOMAIN}'] } } });
     });
 
     for (const [value, flags] of [
@@ -27,11 +29,22 @@ export const secretVariables: Scenario = {
       await type(`apply ${flags}`);
       outputs.push(lab.readFile('plan.json'));
 
-      for (const node of lab.nodes)
-        expect(at(await nodeObject(lab, node), 'metadata', 'labels', 'example.org/site')).toBe(`talos.${value}`);
+      for (const node of lab.nodes) {
+        const object = await nodeObject(lab, node);
+        expect(at(object, 'metadata', 'labels', 'example.org/site')).toBe(`talos.${value}`);
+
+        const aftereffects = String(at(object, 'metadata', 'annotations', 'ichor.dev/aftereffects'));
+        expect(aftereffects).toContain('search domains');
+        outputs.push(aftereffects);
+      }
     }
     await type('status --out seen.json');
     await type('plan --offline --observation seen.json');
+
+    lab.writeFile('domain.txt', 'canary3.example');
+    await type('doctor --report report.json');
+    outputs.push(lab.readFile('report.json'));
+
     lab.write(base);
     await type('apply --yes');
 

@@ -1,5 +1,5 @@
 /**
- * A setting of each kind of effect (src/talos/change-effects.ts) is added, changed and removed. A container has no installer and no
+ * A setting of each kind of effect (src/talos/settings/effect.ts) is added, changed and removed. A container has no installer and no
  * volumes; the kind `network` is in network.ts.
  */
 import { expect } from 'vitest';

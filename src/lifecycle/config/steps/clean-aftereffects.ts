@@ -1,4 +1,4 @@
-/** Replaces the config values that Ichor 0.7.0 wrote into a Node's annotation `ichor.dev/aftereffects` with their digests. Every entry stays. */
+/** Replaces the config values that Ichor 0.7.0 wrote into a Node's record of aftereffects with their digests. Every entry stays. */
 import { RECORDS } from '../../../kubernetes/records.ts';
 import { cleanAftereffects } from '../../../observe/facts/aftereffect-record.ts';
 import { nodeIn, valueOf, type Observation } from '../../../observe/facts/observation.ts';
