@@ -196,7 +196,7 @@ export async function watchedCluster(talos: string) {
       await settle();
 
       // Talos 1.14 loses its kubelet if one config restarts both the kubelet and containerd.
-      if (simulation.view(NODE).run.services.kubelet?.state !== 'Failed') return;
+      if (simulation.view(NODE).run?.services.kubelet?.state !== 'Failed') return;
 
       simulation.fault(NODE, { kind: 'restart' });
       await settle();

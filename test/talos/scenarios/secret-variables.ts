@@ -17,7 +17,7 @@ export const secretVariables: Scenario = {
       file['variables'] = variables;
       file.patches.push({ machine: { nodeLabels: { 'example.org/site': 'talos.${DOMAIN}' } } });
       // Running pods keep their search domains, so this edit is recorded on the Node.
-      file.patches.push({ machine: { network: { searchDomains: ['${DOMAIN}'] } } });
+      Object.assign(file.nodes['w-1'] ?? {}, { patches: [{ machine: { network: { searchDomains: ['${DOMAIN}'] } } }] });
     });
 
     for (const [value, flags] of [
@@ -29,14 +29,12 @@ export const secretVariables: Scenario = {
       await type(`apply ${flags}`);
       outputs.push(lab.readFile('plan.json'));
 
-      for (const node of lab.nodes) {
-        const object = await nodeObject(lab, node);
-        expect(at(object, 'metadata', 'labels', 'example.org/site')).toBe(`talos.${value}`);
+      for (const node of lab.nodes)
+        expect(at(await nodeObject(lab, node), 'metadata', 'labels', 'example.org/site')).toBe(`talos.${value}`);
 
-        const aftereffects = String(at(object, 'metadata', 'annotations', 'ichor.dev/aftereffects'));
-        expect(aftereffects).toContain('search domains');
-        outputs.push(aftereffects);
-      }
+      const aftereffects = at(await nodeObject(lab, 'w-1'), 'metadata', 'annotations', 'ichor.dev/aftereffects');
+      expect(aftereffects).toContain('search domains');
+      outputs.push(String(aftereffects));
     }
     await type('status --out seen.json');
     await type('plan --offline --observation seen.json');
