@@ -25,6 +25,8 @@ export interface Finding {
   readonly failsCheck?: true;
   /** When the predicted failure is certain. Absent if the step may work. */
   readonly certain?: Certainty;
+  /** The settings that cause the certain failure, as the table of settings spells them. A node that runs them already is not refused anything. */
+  readonly causedBy?: readonly string[];
   /** The ids of the steps that would fail or be refused. Unless a window holds them, the plan has no steps, and its run ends before any change. */
   readonly stops?: readonly string[];
 }

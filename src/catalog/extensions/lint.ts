@@ -256,7 +256,7 @@ function lintPlatform(names: ReadonlySet<string>, use: ExtensionUse): readonly C
       message: `${name} on ${isBareMetal ? 'bare metal' : `platform ${use.platform}`}: outside ${where} ${BOOT_HANG_TEXT}`,
       hint: `${ifVirtual === '' ? 'Remove' : `If the node is such a VM, write \`hardware: [${ifVirtual}]\` in place of the extension. If not, remove`} ${name} from this node's image.`,
       source: BOOT_HANG_SOURCE,
-      ...(isBareMetal && name === 'qemu-guest-agent' && { certain: 'on-bare-metal' }),
+      ...(isBareMetal && { certain: 'on-bare-metal' }),
     });
   };
   if (names.has('qemu-guest-agent') && (isBareMetal || use.platform === 'vmware'))

@@ -26,6 +26,12 @@ export const CONFIG_RULES = {
     'Move the patch to a class of control planes.',
     'no-effect',
   ],
+  'cluster-dns-outside': [
+    'warning',
+    "The kubelet's `clusterDNS` is neither in the Service range nor link-local, so new pods probably resolve no names of the cluster.",
+    'Remove `clusterDNS`, or set it to the address of the Service of your DNS server.',
+    { breaks: ['install', 'config'] },
+  ],
   'cri-config-replaced': [
     'warning',
     "A patch replaces containerd's whole config. After a Talos upgrade, containerd may fail to start with it.",

@@ -1,5 +1,6 @@
 /** Rules about addresses, links, the endpoint and the pod network. */
 import type { RuleEntries } from './rule-entry.ts';
+import { VIP } from '../../talos/settings/rows/network.ts';
 
 export const NETWORK_RULES = {
   'address-from-platform': [
@@ -210,7 +211,7 @@ export const NETWORK_RULES = {
     'warning',
     'The subnets for the kubelet or etcd contain no static address of the node.',
     'Correct `validSubnets` or `advertisedSubnets`.',
-    { breaks: ['install', 'network'] },
+    { breaks: ['install', 'config', 'network'] },
   ],
   'no-default-route': [
     'warning',

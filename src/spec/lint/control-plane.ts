@@ -11,8 +11,10 @@ import {
   type ConfigRule,
   type ConfiguredCluster,
   type Problem,
+  fatalSettings,
 } from './rule.ts';
 import { byRule } from '../../reference/rules/rules.ts';
+import { matchSettings } from '../../talos/settings/setting.ts';
 
 export const controlPlaneRules: readonly ConfigRule[] = [
   { name: 'etcd’s arguments are valid', check: onEachControlPlane(checkEtcd) },
@@ -69,7 +71,10 @@ function checkAccess(cluster: ConfiguredCluster, node: NodeSpec, { kubernetes }:
   if (access === undefined) return [];
   // This failure was observed on Talos 1.14.0. Later releases may add a default, so they get only a warning.
   const severity = compareVersions(node.talos, '1.14.0') <= 0 ? 'error' : 'warning';
-  const missingDocumentFinding = (kind: string, problem: Pick<Problem, 'severity' | 'message'>): Finding => {
+  const missingDocumentFinding = (
+    kind: string,
+    problem: Pick<Problem, 'severity' | 'message' | 'certain' | 'causedBy'>,
+  ): Finding => {
     const hint = `Do not delete ${kind}: a standard cluster needs its defaults.`;
     const finding = { ...problem, rule: 'api-server-access' as const, hint, node: node.name };
     const where = documentPosition(cluster, node, { kind }, [['kind']]);
@@ -79,12 +84,24 @@ function checkAccess(cluster: ConfiguredCluster, node: NodeSpec, { kubernetes }:
   const findings: Finding[] = [];
   if (!access.hasAuthentication) {
     const message = `${server} has no KubeAuthenticationConfig: Talos gives it an empty authentication file, with which it does not start`;
-    findings.push(missingDocumentFinding('KubeAuthenticationConfig', { severity, message }));
+    findings.push(
+      missingDocumentFinding('KubeAuthenticationConfig', {
+        severity,
+        message,
+        ...fatalSettings(matchSettings('KubeAuthenticationConfig')),
+      }),
+    );
   }
   const lacking = ['Node', 'RBAC'].filter((type) => !access.authorizers.includes(type));
   if (access.authorizers.length === 0) {
     const message = `${server} has no KubeAuthorizerConfig, and does not start without an authorizer`;
-    findings.push(missingDocumentFinding('KubeAuthorizerConfig', { severity, message }));
+    findings.push(
+      missingDocumentFinding('KubeAuthorizerConfig', {
+        severity,
+        message,
+        ...fatalSettings(matchSettings('KubeAuthorizerConfig')),
+      }),
+    );
   } else if (lacking.length > 0) {
     const message = `${server} has no ${lacking.join(' and no ')} authorizer: ${lacking.includes('Node') ? 'kubelets' : 'controllers and service accounts'} are refused, unless another authorizer allows them`;
     findings.push(missingDocumentFinding('KubeAuthorizerConfig', { severity: 'warning', message }));

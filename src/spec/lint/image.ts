@@ -185,7 +185,7 @@ function checkServiceDocuments(cluster: ConfiguredCluster): readonly Finding[] {
 }
 
 /** Lists the extensions from hardware profiles and features first, then the explicitly listed extensions. */
-function extensionsOf(cluster: LintedCluster, node: NodeSpec): readonly string[] {
+export function extensionsOf(cluster: LintedCluster, node: NodeSpec): readonly string[] {
   const brought = new Set([
     ...profilesOf(node).flatMap(({ extensions }) => extensions),
     ...featureImage(cluster, node).extensions.map(({ value }) => value),

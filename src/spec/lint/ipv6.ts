@@ -6,8 +6,13 @@ import type { Finding } from '../finding.ts';
 import { isInside, isLinkLocal, parseCidr, parseIp, passesSubnetFilter } from '../ip.ts';
 import { wantedIp, type NodeSpec } from '../model.ts';
 import type { Path } from '../tree.ts';
-import { findingIn, type ConfigRule, type ConfiguredCluster, type Problem } from './rule.ts';
+import { findingIn, type ConfigRule, type ConfiguredCluster, type Problem, fatalSettings } from './rule.ts';
 import { textsAt } from '../patch-facts.ts';
+import { extensionsOf } from './image.ts';
+import { EXTENSIONS, shortName } from '../../catalog/extensions/extensions.ts';
+import { NODE_IP } from '../../talos/settings/rows/kubelet.ts';
+import { LINK_ADDRESSES } from '../../talos/settings/rows/network.ts';
+import { ETCD_ADVERTISED_SUBNETS } from '../../talos/settings/rows/control-plane.ts';
 
 export const ipv6Rule: ConfigRule = {
   name: 'nodes have and use an address of each family that they need',
@@ -39,8 +44,15 @@ function checkNode(cluster: ConfiguredCluster, node: NodeSpec): readonly Finding
     .patchesOf(node)
     .documents.flatMap(({ value }) => NODE_FILTER.flatMap((path) => textsAt(value, ...path)));
   const isFilterKnown = !filters.some((subnet) => subnet.includes('${'));
+  const hasNetworkExtension = extensionsOf(cluster, node).some((name) =>
+    EXTENSIONS.some((one) => one.name === shortName(name) && one.category === 'network'),
+  );
   const addressing = { node, isFilterKnown, config, addresses, mayGetIpv4 };
-  return [...ipv6OnlyProblems(addressing), ...dualStackProblems(addressing), ...unmatchedFilterProblems(addressing)]
+  return [
+    ...ipv6OnlyProblems(addressing),
+    ...dualStackProblems(addressing),
+    ...unmatchedFilterProblems(addressing, hasNetworkExtension),
+  ]
     .filter((problem) => problem !== false)
     .map(({ config: paths = [], key = ['network'], ...problem }) =>
       findingIn(
@@ -143,24 +155,31 @@ function mayHoldKubeSpan(subnet: string): boolean {
   return cidr.prefix < 64 || cidr.ip.toByteArray()[7] === 2;
 }
 
-function unmatchedFilterProblems({ node, config, addresses, mayGetIpv4 }: Addressing): OptionalProblems {
+function unmatchedFilterProblems(addressing: Addressing, hasNetworkExtension: boolean): OptionalProblems {
+  const { node, config, addresses, mayGetIpv4, isFilterKnown } = addressing;
   if (mayGetIpv4 || addresses.length === 0) return [];
   const filters = [
-    { user: 'the kubelet', subnets: config.nodeSubnets, config: NODE_FILTER },
+    { user: 'the kubelet', subnets: config.nodeSubnets, config: NODE_FILTER, setting: NODE_IP },
     {
       user: 'etcd',
+      setting: ETCD_ADVERTISED_SUBNETS,
       subnets: node.role === 'worker' ? [] : config.etcdSubnets,
       config: [['cluster', 'etcd', 'advertisedSubnets']],
     },
   ];
-  return filters.map(({ user, subnets, config: paths }) => {
+  return filters.map(({ user, subnets, config: paths, setting }) => {
     const included = subnets.filter((subnet) => !subnet.startsWith('!'));
     // Skip tailnet subnets, which the `depends-on-extension` rule reports.
     if (included.length === 0 || included.some((subnet) => isInside(ipOf(subnet), '100.64.0.0/10'))) return false;
     if (config.kubeSpan && included.some(mayHoldKubeSpan)) return false;
+
+    // A router can supply an IPv6 address, and the service of an extension any address.
+    const isFatal = isFilterKnown && !hasNetworkExtension && included.every((subnet) => !subnet.includes(':'));
+
     return (
       !addresses.some((ip) => passesSubnetFilter(ip, subnets)) && {
         ...byRule('no-address-selected'),
+        ...(isFatal && fatalSettings(setting, LINK_ADDRESSES)),
         config: paths,
         message: `no address of \`${node.name}\` in the file matches ${subnets.join(', ')}: ${user} does not start until the node has one`,
         hint: `Add the subnet of ${addresses[0]}.`,

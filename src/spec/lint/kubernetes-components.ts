@@ -11,8 +11,11 @@ import { listAt, mapAt, textAt } from '../../talos/effective/accessors.ts';
 import type { Finding } from '../finding.ts';
 import type { NodeSpec } from '../model.ts';
 import { isRefusedToKubelets } from './registration.ts';
-import type { ConfigOrigin, ConfigRule, ConfiguredCluster } from './rule.ts';
+import { type ConfigOrigin, type ConfigRule, type ConfiguredCluster, fatalSettings } from './rule.ts';
 import { findingIn } from './rule.ts';
+import { type SettingMatcher, anyOf, fieldsBelow } from '../../talos/settings/setting.ts';
+import { KUBELET_FIELDS, KUBELET_DOCUMENT } from '../../talos/settings/rows/kubelet.ts';
+import { API_SERVER, CONTROLLER_MANAGER, SCHEDULER } from '../../talos/settings/rows/control-plane.ts';
 
 export const kubernetesComponentRules: readonly ConfigRule[] = [
   { name: 'the arguments of Kubernetes components are valid', check: checkComponents },
@@ -26,6 +29,12 @@ const COMPONENT_INFO: Readonly<
   apiServer: { name: 'the API server', path: ['cluster', 'apiServer'] },
   controllerManager: { name: 'the controller manager', path: ['cluster', 'controllerManager'] },
   scheduler: { name: 'the scheduler', path: ['cluster', 'scheduler'] },
+};
+const COMPONENT_SETTINGS: Readonly<Record<KubernetesComponent, SettingMatcher>> = {
+  kubelet: anyOf(KUBELET_FIELDS, KUBELET_DOCUMENT),
+  apiServer: API_SERVER,
+  controllerManager: CONTROLLER_MANAGER,
+  scheduler: SCHEDULER,
 };
 const COMPONENTS = ['kubelet', 'apiServer', 'controllerManager', 'scheduler'] as const;
 
@@ -70,7 +79,7 @@ function originOf(node: NodeSpec, component: KubernetesComponent, argument: stri
   };
 }
 
-/** An unknown gate fails `check`, but stops no run: a node may have another image, which knows it. */
+/** An unknown gate fails `check`. A run refuses only to bring it to a node, since one that runs with it has an image that knows it. */
 function checkGates(cluster: ConfiguredCluster): readonly Finding[] {
   return cluster.nodes.flatMap((node) =>
     componentsOf(node).flatMap((component) => {
@@ -79,8 +88,16 @@ function checkGates(cluster: ConfiguredCluster): readonly Finding[] {
         const problem = gateProblem(`${COMPONENT_INFO[component].name} of \`${node.name}\``, gate, node.kubernetes);
         if (problem === undefined) return [];
         const origin = originOf(node, component, argument);
+        const gates = fieldsBelow(
+          COMPONENT_SETTINGS[component],
+          'extraArgs.feature-gates',
+          `extraConfig.featureGates.${gate}`,
+          `config.featureGates.${gate}`,
+        );
+
         return {
           ...problem,
+          ...(problem.failsCheck === true && fatalSettings(gates)),
           ...findingIn(cluster, { ...problem, rule: 'feature-gate-unknown', node: node.name }, origin),
         };
       });

@@ -59,6 +59,7 @@ import { cardMtuRule } from './vm-cards.ts';
 import { volumeRule } from './volumes.ts';
 import { ciliumKernelRule } from './cilium-kernel.ts';
 import { bootstrapRule } from './bootstrap.ts';
+import { podDnsRule } from './pod-dns.ts';
 
 const LINT_RULES: readonly LintRule[] = [
   ...topologyRules,
@@ -105,6 +106,7 @@ const CONFIG_RULES: readonly ConfigRule[] = [
   ...rangeRules,
   ...familyRules,
   ipv6Rule,
+  podDnsRule,
   ...networkRules,
   bondRule,
   vlanSelectorRule,

@@ -6,6 +6,7 @@ import type { Finding } from '../finding.ts';
 import type { Cluster, NodeSpec } from '../model.ts';
 import type { PatchFacts } from '../patch-facts.ts';
 import type { Path } from '../tree.ts';
+import type { SettingMatcher } from '../../talos/settings/setting.ts';
 
 /** The cluster with each node's patches parsed once for all rules. */
 export interface LintedCluster extends Cluster {
@@ -31,12 +32,17 @@ export interface ConfigRule {
   readonly check: (cluster: ConfiguredCluster) => readonly Finding[];
 }
 
-export interface Problem extends Pick<Finding, 'addon' | 'certain'> {
+export interface Problem extends Pick<Finding, 'addon' | 'certain' | 'causedBy'> {
   readonly severity: Finding['severity'];
   readonly rule: RuleId;
   readonly message: string;
   readonly hint?: string;
   readonly node?: string;
+}
+
+/** Marks a warning that a component does not start. It stops the step that would bring one of these settings to the node. */
+export function fatalSettings(...settings: readonly SettingMatcher[]): Pick<Problem, 'certain' | 'causedBy'> {
+  return { certain: 'always', causedBy: settings.flatMap(({ spellings }) => spellings) };
 }
 
 /** Creates a finding, positioned at the first of the given paths that is set in the file. */

@@ -1,15 +1,25 @@
 /** Looks in the observation for the premise of a predicted failure. Only a premise that is seen stops a run. */
-import { nodeIn, valueOf, type NodeFacts, type Observation } from '../../../observe/facts/observation.ts';
+import {
+  nodeIn,
+  valueOf,
+  type NodeFacts,
+  type Observation,
+  type NodeObservation,
+} from '../../../observe/facts/observation.ts';
 import type { Finding } from '../../../spec/finding.ts';
 import { traitsOf } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
 import { controlPlanes, type Cluster } from '../../../spec/model.ts';
+import { type SettingMatcher, matchSettings } from '../../../talos/settings/setting.ts';
 
 export type Premise = 'seen' | 'refuted' | 'unknown';
 
 /** `steps` are those that the finding concerns. */
-export function premiseOf({ certain, node = '' }: Finding, steps: readonly Step[], observation: Observation): Premise {
+export function premiseOf(finding: Finding, steps: readonly Step[], observation: Observation): Premise {
+  const { certain, causedBy, node = '' } = finding;
   if (certain === undefined) return 'unknown';
+  if (causedBy !== undefined)
+    return bringsSetting(matchSettings(...causedBy), steps, nodeIn(observation, node)) ? 'seen' : 'unknown';
   if (certain === 'on-bare-metal') return bareMetalPremise(nodeIn(observation, node)?.facts);
   // The add-on may be running, and then the step does nothing.
   if (steps.some((step) => traitsOf(step).addon?.isUnseen)) return 'unknown';
@@ -18,6 +28,19 @@ export function premiseOf({ certain, node = '' }: Finding, steps: readonly Step[
   // In a running cluster, somebody may have supplied by hand what the file lacks.
   if (certain === 'in-new-cluster' || platform.hasDns === undefined) return 'unknown';
   return platform.hasDns ? 'refuted' : 'seen';
+}
+
+/** True if the steps give the node a setting that it does not run yet. A machine that has no config runs none. */
+function bringsSetting(setting: SettingMatcher, steps: readonly Step[], seen: NodeObservation | undefined): boolean {
+  const installs = steps.some((step) => traitsOf(step).enrollsMachine === true);
+  const config = seen && valueOf(seen.facts.config);
+  if (config === undefined) return installs && seen?.reached.kind === 'maintenance';
+
+  const sent = new Set(steps.flatMap((step) => traitsOf(step).sends ?? []));
+
+  return config.differences.some(
+    (difference) => setting.overlaps(difference) && (installs || sent.has(difference.place ?? '')),
+  );
 }
 
 /** If a machine that does not answer yet will show a premise, the run first waits for it, and plans again before it sends anything. */
@@ -30,7 +53,9 @@ export function awaitingPremises(
   const plane = isUnseen ? controlPlanes(cluster)[0]?.name : undefined;
   const witnesses = findings
     .filter(({ certain, stops, accepted }) => certain !== undefined && stops === undefined && accepted === undefined)
-    .flatMap(({ certain, node }) => (certain === 'on-bare-metal' ? node : plane) ?? []);
+    .flatMap(
+      ({ certain, causedBy, node }) => (certain === 'on-bare-metal' || causedBy !== undefined ? node : plane) ?? [],
+    );
   // A preparing round includes the step that powers the machine on, but no earlier one.
   const startsAtOnce = ({ waitsFor }: Step): boolean =>
     !steps.some((earlier) => waitsFor.includes(earlier.id) && earlier.waitsFor.length > 0);
