@@ -33,6 +33,7 @@ import { groupBy } from '../../base/node-names.ts';
 import { patchesMention } from '../../spec/patched.ts';
 import { INSTALL_DISK } from '../../talos/settings/rows/storage.ts';
 import { HOSTNAME } from '../../talos/settings/rows/network.ts';
+import { isSentAsRepair } from '../core/step/repairs.ts';
 
 interface LaterStages {
   /** The same run upgrades Kubernetes after this plan's steps. */
@@ -139,10 +140,14 @@ function configDifferences(
     isOnlyControlPlane(draft.input.cluster, node) &&
     draft.input.confirmed?.has(`interrupt:${node.name}`) !== true;
   const blockers = { whyBlocked, whyWithheld, whyNotReady, needsConsent, endpoint };
+
+  // A repair does not wait for the Kubernetes API, so its own guard is the reason.
+  const blockersOf = (difference: ConfigDifference): ChangeBlockers =>
+    waitsOnlyForItsGuard(draft, observed, difference) ? { ...blockers, whyBlocked: whyWithheld } : blockers;
   const reasons = new Map<string, NodeDifference>();
   for (const difference of others) {
     const own = isOfTaints(difference) ? WHY_TAINTS_UNCHANGED : whyCarried(difference);
-    const given = own ?? whyNotApplied(observed.node, difference, blockers);
+    const given = own ?? whyNotApplied(observed.node, difference, blockersOf(difference));
     const reason = typeof given === 'string' ? { why: given } : given;
     const differences = [...(reasons.get(reason.why)?.differences ?? []), difference];
     reasons.set(reason.why, { node: observed.node, differences, ...reason });
@@ -156,6 +161,16 @@ function configDifferences(
       ? []
       : [{ node: observed.node, differences: found, why: WHY_PREEXISTING, wasFound: true as const }]),
   ];
+}
+
+function waitsOnlyForItsGuard(
+  { input, barred }: Draft,
+  observed: NodeObservation,
+  difference: ConfigDifference,
+): boolean {
+  const isGuarded = difference.effect?.kind === 'reboot' || difference.effect?.kind === 'network';
+
+  return isGuarded && !barred.has(observed.node) && isSentAsRepair(input, observed, difference);
 }
 
 function whyNothingChanges({ input }: Draft, node: string): string | undefined {

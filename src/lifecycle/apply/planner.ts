@@ -45,6 +45,7 @@ import {
   inconsistentDefaultsFindings,
   withClusterDefaults,
   planAnnotationCleaning,
+  planStuckKubelets,
 } from '../config/index.ts';
 import { orderDisruptions } from '../core/plan/disruption-order.ts';
 import { downgradeFindings } from '../core/plan/downgrades.ts';
@@ -133,6 +134,7 @@ const PASSES: readonly Pass[] = [
   planCniSettings,
   planConfigChanges,
   planConfigReboots,
+  planStuckKubelets,
   orderingPass(withSharedReboots),
   planDisarming,
   planManifestRestore,

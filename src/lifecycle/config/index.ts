@@ -63,6 +63,7 @@ export { removedFeatureOf, requestManifestSyncConsent, syncManifests } from './s
 export { foreignStagingFindings, planUnstaging } from './steps/unstage-config.ts';
 export { planAnnotationCleaning } from './steps/clean-aftereffects.ts';
 export { planNodeWrites } from './steps/write-node.ts';
+export { planStuckKubelets } from './stuck-api-server.ts';
 export { consentedUnknownChanges, unknownChangeConsent } from './unknown-changes.ts';
 export { unknownOnOneNodeFirst } from './unknown-first.ts';
 

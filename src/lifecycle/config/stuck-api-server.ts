@@ -1,42 +1,54 @@
-/**
- * Gets a corrected API server started. A kubelet that has reached no API server since its start never stops a static pod, and so never starts
- * the pod's next version (kubernetes issue 105543). A new kubelet knows only the new version. Its restart stops no pod.
- */
+/** Restarts a kubelet that does not start a corrected API server, whether a plan finds it so or a wait. That restart stops no pod. */
+import { messageOf } from '../../base/errors.ts';
+import { hasStuckKubelet } from '../../observe/facts/not-in-effect.ts';
+import { nodeIn, valueOf } from '../../observe/facts/observation.ts';
+import { openNode } from '../core/step/change-node.ts';
+import type { Draft } from '../core/step/draft.ts';
+import { ESTIMATES_MS } from '../core/step/estimates.ts';
 import type { Report } from '../../base/report.ts';
-import { serviceStartTime } from '../../observe/symptoms/service-start.ts';
-import { STATIC_PODS } from '../../observe/facts/static-pods.ts';
-import { readKubeletLog } from '../../observe/symptoms/kubelet-log.ts';
-import { openNode, type OpenNode } from '../core/step/change-node.ts';
 import type { StepTools } from '../core/step/step-context.ts';
-import type { WhileWaiting } from '../core/step/step-kind.ts';
+import { traitsOf, type WhileWaiting } from '../core/step/step-kind.ts';
+import { restartService } from './steps/restart-service.ts';
 
-/** The eviction manager logs this every ten seconds while the kubelet's cache has never had its Node. */
-const KNOWS_NO_NODE = /failed to get node info: node \S+ not found/;
+/** For a correction that an earlier run, or a person, has sent. A step that sends the node another config restarts the kubelet while it waits. */
+export function planStuckKubelets(draft: Draft): void {
+  for (const { node, facts } of draft.input.observation.nodes) {
+    if (!hasStuckKubelet(valueOf(facts.notInEffect)) || draft.barred.has(node)) continue;
+    if (draft.steps.some((step) => step.node === node && traitsOf(step).repairs === true)) continue;
 
-/** A failed call fails no step, and is repeated at the next poll. */
-export function restartStuckKubelet(name: string, { reach }: Pick<StepTools, 'reach'>, report: Report): WhileWaiting {
-  return async ({ kubernetes }, signal) => {
-    if (kubernetes.kind === 'read') return undefined;
-    try {
-      const node = await openNode(name, { reach, signal });
-      if (node === undefined || !(await isStuck(node))) return undefined;
-      await node.session.serviceRestart('kubelet', node.options);
-      report('restarted the kubelet, which replaces no API server before it has reached one', 'notice');
-    } catch {
-      signal.throwIfAborted();
-    }
-    return undefined;
-  };
+    restartService.add(draft, {
+      node,
+      item: 'kubelet',
+      args: { settings: ['the corrected API server'], mends: true },
+      because: 'its kubelet has reached no API server, and so does not replace the pod of one',
+      impact: 'restart',
+      waitingFor: 'the new kubelet',
+      estimateMs: ESTIMATES_MS.restartApiServer,
+    });
+  }
 }
 
-/** False again once the kubelet has restarted, so each version of the pod causes at most one restart. */
-async function isStuck({ session, options }: OpenNode): Promise<boolean> {
-  const services = await session.serviceList(options);
-  const kubelet = services.find(({ id }) => id === 'kubelet');
-  const startedMs = kubelet && serviceStartTime(kubelet);
-  const pod = (await session.getResource({ ...STATIC_PODS, id: 'kube-apiserver' }, options))?.metadata;
-  if (pod === undefined || startedMs === undefined) return false;
-  if (pod.updatedMs <= Math.max(pod.createdMs, startedMs)) return false;
-  const log = await readKubeletLog({ session, options, services });
-  return log.some(({ atMs = 0, text }) => atMs > pod.updatedMs && KNOWS_NO_NODE.test(text));
+/** A failed call fails no step. It is reported once, and repeated at the next poll. */
+export function restartStuckKubelet(name: string, { reach }: Pick<StepTools, 'reach'>, report: Report): WhileWaiting {
+  let hasFailed = false;
+
+  return async (observation, signal) => {
+    const seen = nodeIn(observation, name);
+    if (seen === undefined || !hasStuckKubelet(valueOf(seen.facts.notInEffect))) return undefined;
+
+    try {
+      const node = await openNode(name, { reach, signal });
+      if (node === undefined) return undefined;
+
+      await node.session.serviceRestart('kubelet', node.options);
+      report('restarted the kubelet, which replaces no API server before it has reached one', 'notice');
+    } catch (reason) {
+      signal.throwIfAborted();
+      if (!hasFailed)
+        report(`the kubelet must restart to replace the API server, which failed: ${messageOf(reason)}`, 'notice');
+      hasFailed = true;
+    }
+
+    return undefined;
+  };
 }

@@ -25,6 +25,21 @@ export function whyClusterNotReady(
   observation: Observation,
   without: readonly string[] = [],
 ): string | undefined {
+  const { kubernetes } = observation;
+  const whyNoApi =
+    kubernetes.kind === 'unread' ? waitingReason(`for the Kubernetes API (${kubernetes.why})`) : undefined;
+
+  return whyEtcdNotReady(cluster, observation, without) ?? whyNoApi ?? whyCanaryHolds(cluster, observation);
+}
+
+/** True if the Kubernetes API is all that a change would wait for. Any pending setting may then be the one that brings it back. */
+export function lacksOnlyKubernetes(cluster: Cluster, observation: Observation): boolean {
+  if (observation.kubernetes.kind !== 'unread') return false;
+
+  return (whyEtcdNotReady(cluster, observation, []) ?? whyCanaryHolds(cluster, observation)) === undefined;
+}
+
+function whyEtcdNotReady(cluster: Cluster, observation: Observation, without: readonly string[]): string | undefined {
   for (const { name } of controlPlanes(cluster)) {
     if (without.includes(name)) continue;
     const observed = nodeIn(observation, name);
@@ -36,10 +51,8 @@ export function whyClusterNotReady(
       return waitingReason('until every member of etcd is in the file, or removed');
   }
   const [alarm] = etcdAlarms(observation);
-  if (alarm !== undefined) return waitingReason(`until the etcd alarm ${alarm} is cleared`);
-  const { kubernetes } = observation;
-  if (kubernetes.kind === 'unread') return waitingReason(`for the Kubernetes API (${kubernetes.why})`);
-  return whyCanaryHolds(cluster, observation);
+
+  return alarm === undefined ? undefined : waitingReason(`until the etcd alarm ${alarm} is cleared`);
 }
 
 function whyCanaryHolds({ limits: { canary } }: Cluster, observation: Observation): string | undefined {

@@ -14,6 +14,7 @@ import { read, unread, valueOf, type NodeObservation } from './observation.ts';
 import { serviceStartTime } from '../symptoms/service-start.ts';
 import { KUBELET_SPEC, readStaticPods, STATIC_PODS, whyPodLags } from './static-pods.ts';
 import { type Shown, showValue } from '../../talos/settings/shown.ts';
+import { isKubeletStuck } from './stuck-kubelet.ts';
 
 export interface LaggingComponent {
   /** The component's name: a service, a static pod, `sysctl NAME`, or a field that a document overrides, such as `machine.sysctls.NAME`. */
@@ -27,6 +28,8 @@ export interface LaggingComponent {
   readonly paths?: readonly string[];
   /** The path of the config field, if a document overrides it. */
   readonly overriddenPath?: string;
+  /** The kubelet does not start the component's new version until it restarts itself. */
+  readonly needsKubeletRestart?: true;
 }
 
 export const notInEffectFact: FactReaders<'notInEffect' | 'starts' | 'apiServer'> = {
@@ -38,7 +41,7 @@ export const notInEffectFact: FactReaders<'notInEffect' | 'starts' | 'apiServer'
       laggingKernelParameters(session, options),
       laggingKubeletSettings(session, options),
       servicesAwaitingRestart(session, services, options),
-      laggingStaticPods(source),
+      laggingStaticPods(source, services),
     ]);
     return read(
       lagging.flat(),
@@ -179,11 +182,28 @@ async function servicesAwaitingRestart(
   });
 }
 
-async function laggingStaticPods(source: FactSource): Promise<readonly LaggingComponent[]> {
-  return (await readStaticPods(source)).flatMap((pod) => {
+async function laggingStaticPods(
+  source: FactSource,
+  services: readonly ServiceInfo[],
+): Promise<readonly LaggingComponent[]> {
+  const lagging: LaggingComponent[] = [];
+
+  for (const pod of await readStaticPods(source)) {
     const why = whyPodLags(pod);
-    return why === undefined ? [] : [{ part: pod.name, why }];
-  });
+    if (why === undefined) continue;
+
+    const isStuck = await isKubeletStuck(pod, { ...source, services });
+    lagging.push(isStuck ? { part: pod.name, why: WHY_STUCK, needsKubeletRestart: true } : { part: pod.name, why });
+  }
+
+  return lagging;
+}
+
+const WHY_STUCK = 'its settings have changed, and the kubelet replaces no API server before it has reached one';
+
+/** True if the node's API server starts only after a restart of the kubelet. Plans, waits and the doctor all ask here. */
+export function hasStuckKubelet(lagging: readonly LaggingComponent[] | undefined): boolean {
+  return lagging?.some(({ needsKubeletRestart }) => needsKubeletRestart === true) === true;
 }
 
 /** The node's components that do not run its current config, plus its API server if `/readyz` fails. */

@@ -17,6 +17,7 @@ import {
   badKubeletArgument,
   badMirror,
   firstApiServerArgument,
+  correctionWithoutApi,
   fullEtcd,
   refusedApiServerArgument,
 } from './mistakes.ts';
@@ -97,6 +98,7 @@ export const SCENARIOS: readonly Scenario[] = [
 
   badMirror,
   firstApiServerArgument,
+  correctionWithoutApi,
   limitedAccess,
   twoRuns,
   lastCopy,

@@ -78,6 +78,30 @@ export const firstApiServerArgument: Scenario = {
   },
 };
 
+export const correctionWithoutApi: Scenario = {
+  name: 'correction-without-api',
+  makesFaults: true,
+  isRealOnly: true,
+  title:
+    'a setting that keeps the only kubelet from starting is refused, and once accepted, is corrected without the Kubernetes API',
+  on: { controlPlanes: 1, workers: 0 },
+  async run(lab) {
+    const good = lab.file;
+    const nodeIP = { validSubnets: ['192.168.42.0/24'] };
+    lab.edit((file) => file.patches.push({ machine: { kubelet: { nodeIP } } }));
+    expect(JSON.stringify(await lab.ichor('apply --yes', 4))).toContain('no-address-selected');
+
+    // The kubelet keeps its address until the next boot.
+    lab.edit((file) => (file['accept'] = [{ rule: 'no-address-selected', reason: 'the scenario breaks the node' }]));
+    await lab.ichor('apply --yes');
+    await lab.machines.stop('cp-1');
+    await lab.machines.start('cp-1');
+
+    lab.write(good);
+    await lab.ichor('apply --yes');
+  },
+};
+
 function setEventTtl(lab: Lab, good: Lab['file'], value: string): void {
   lab.write(good);
   lab.edit((file) => file.patches.push({ cluster: { apiServer: { extraArgs: { 'event-ttl': value } } } }));

@@ -1,8 +1,9 @@
 import type { Rule } from '../../rule.ts';
 import { combineFinders, namesOf, onCluster, onNodes, controlPlaneEvidence } from '../../search.ts';
-import { conditional, inspect } from '../../remedy.ts';
+import { conditional, inspect, cure } from '../../remedy.ts';
 import { quotesTimeout } from '../../../base/system.ts';
 import { API_SERVER } from '../settings.ts';
+import { hasStuckKubelet } from '../../../observe/facts/not-in-effect.ts';
 
 export const apiServerDown: Rule = {
   id: 'api-server-down',
@@ -35,9 +36,23 @@ export const apiServerDown: Rule = {
     '.',
   ],
   find: combineFinders(
+    onNodes(
+      ({ facts }) =>
+        hasStuckKubelet(facts.notInEffect) && {
+          message: 'The kubelet does not start the corrected API server',
+          evidence: ['The kubelet has reached no API server since it started, and so replaces no static pod.'],
+          remedy: [
+            'Restart the kubelet, which stops no pod: ',
+            cure('ichor talosctl NODE -- service kubelet restart'),
+            '.',
+          ],
+          settings: [],
+        },
+    ),
     onCluster(
       (evidence) =>
         evidence.kubernetes === undefined &&
+        !evidence.nodes.some(({ facts }) => hasStuckKubelet(facts.notInEffect)) &&
         evidence.whyNoKubernetes !== undefined && {
           message: 'The Kubernetes API does not answer',
           mayPass: evidence.unread.some(quotesTimeout),
@@ -45,9 +60,7 @@ export const apiServerDown: Rule = {
           remedy: [
             'Wait two minutes after a start. ',
             inspect('ichor logs CONTROL_PLANE kube-apiserver'),
-            ' shows the log of an API server. If that one runs, allow TCP port 6443 from this computer. If it has not started since its settings were corrected, run ',
-            conditional('ichor talosctl CONTROL_PLANE -- service kubelet restart'),
-            '.',
+            ' shows the log of an API server. If that one runs, allow TCP port 6443 from this computer.',
           ],
           evidence: [`Kubernetes: ${evidence.whyNoKubernetes}`],
         },

@@ -27,7 +27,7 @@ import { changeText, isSendable, isRegistrationOnlyTaint } from '../config-diffe
 import { factDigests, plannedStepIds, type Draft, type Sketch } from '../../core/step/draft.ts';
 import { ESTIMATES_MS } from '../../core/step/estimates.ts';
 import { checkSettingsInEffect } from '../../core/step/read-backs.ts';
-import { isRepair, mayRepair, acceptsConfigChanges } from '../../core/step/repairs.ts';
+import { isRepair, acceptsConfigChanges, isSentAsRepair } from '../../core/step/repairs.ts';
 import { judgeRestarts, RESTART_FACTS } from '../../core/step/restarts.ts';
 import { failingServices, planServiceWaits } from './service-ready.ts';
 import {
@@ -56,6 +56,7 @@ import { settingLabel } from '../../../talos/settings/setting.ts';
 import { KUBELET_DOCUMENT } from '../../../talos/settings/rows/kubelet.ts';
 import { TAILSCALE_SERVICE } from '../../../talos/settings/rows/host.ts';
 import { INSTALL_KERNEL_ARGUMENTS } from '../../../talos/settings/rows/storage.ts';
+import { correctedImages } from '../corrected-images.ts';
 
 export type ChangeStep = NodeStep<
   ConfigChanges & {
@@ -103,8 +104,7 @@ export const changeConfig = defineStep<ChangeStep>({
     return `change the config of ${step.node}: ${step.args.changes.join(', ')}${restarts}`;
   },
   judge,
-  whileWaiting: ({ node, args }, tools, report) =>
-    args.mends && args.restarts.includes('kube-apiserver') ? restartStuckKubelet(node, tools, report) : undefined,
+  whileWaiting: ({ node, args }, tools, report) => (args.mends ? restartStuckKubelet(node, tools, report) : undefined),
   action: {
     admit,
     run: (step, context) => changeNode(step, context, (node) => run(step, context, node)),
@@ -138,10 +138,14 @@ export function planConfigChanges(draft: Draft): void {
     const observed = nodeIn(observation, node.name);
     if (observed === undefined || draft.barred.has(node.name)) continue;
     if (whyChangeMustWait(cluster, observation, node.name) !== undefined) continue;
-    const differences = changesWithoutReboot(observed, (one) => mayChangeManifests(draft, one)).filter(
+    const sendable = [
+      ...changesWithoutReboot(observed, (one) => mayChangeManifests(draft, one)),
+      ...correctedImages(draft, observed),
+    ];
+    const differences = sendable.filter(
       (difference) =>
         (whyUnhealthy === undefined ||
-          mayRepair(observed, difference) ||
+          isSentAsRepair(draft.input, observed, difference) ||
           (isBesideDeadNode && isSafeBesideDeadNode(observed, difference)) ||
           (difference.effect?.kind === 'live' && !isRewritten(observed))) &&
         !isRegistrationOnlyTaint(node.role, difference) &&
@@ -206,7 +210,7 @@ export function configChangeSketch(draft: Draft, change: PendingChange): Sketch<
       ...(node.role === 'controlplane' &&
         differences.some((one) => needsManifestSync(draft, one)) && { changesManifests: true }),
       ...(differences.some((one) => isEndpointChange(one) || isIssuerChange(one)) && { changesEndpoint: true }),
-      ...(differences.some((one) => mayRepair(observed, one)) && { mends: true }),
+      ...(differences.some((one) => isSentAsRepair(draft.input, observed, one)) && { mends: true }),
       ...(without.length > 0 && { without }),
     },
     because: 'its running config differs from the file',

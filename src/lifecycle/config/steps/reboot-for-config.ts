@@ -32,7 +32,7 @@ import {
   recoveryArguments,
   type RecoveryArguments,
 } from '../../core/step/node-back.ts';
-import { isRepair, mayRepair, acceptsConfigChanges, clusterAcceptsWrites } from '../../core/step/repairs.ts';
+import { isRepair, acceptsConfigChanges, clusterAcceptsWrites, isSentAsRepair } from '../../core/step/repairs.ts';
 import {
   defineStep,
   done,
@@ -100,7 +100,7 @@ export function planConfigReboots(draft: Draft, { lastTalos, rebooted = [] }: Ot
     const differences = changesWithReboot(observed).filter(
       (difference) => !isPlannedChange(draft, node.name, difference),
     );
-    const isRepair = differences.some((difference) => mayRepair(observed, difference));
+    const isRepair = differences.some((difference) => isSentAsRepair(draft.input, observed, difference));
     const shouldReboot = isRepair || (differences.length > 0 && whyClusterNotReady(cluster, observation) === undefined);
     const rebootsLater = differences.length > 0 && completesControlPlane(draft);
     if (!isRepair && waitsForUpgradeReboot(draft, observed, lastTalos)) continue;

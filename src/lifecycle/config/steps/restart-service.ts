@@ -6,7 +6,7 @@ import { defineStep, due, pending, type Judgement } from '../../core/step/step-k
 import type { NodeStep, Texts } from '../../core/step/step.ts';
 import { endRestart } from '../aftereffects.ts';
 
-type RestartStep = NodeStep<{ settings: Texts }>;
+type RestartStep = NodeStep<{ settings: Texts; mends?: true }>;
 
 export const restartService = defineStep<RestartStep>({
   kind: 'restart-service',
@@ -14,7 +14,12 @@ export const restartService = defineStep<RestartStep>({
   reads: ['kubernetesNode', 'bootId', ...RESTART_FACTS],
   readsKubernetes: true,
   deadlineMs: 10 * 60_000,
-  traits: () => ({ isRoutine: true, completesEdit: true, needsComponents: ['kubelet'] }),
+  traits: ({ args }) => ({
+    isRoutine: true,
+    completesEdit: true,
+    needsComponents: ['kubelet'],
+    repairs: args.mends === true,
+  }),
   outcome: () => ({ does: ['restart kubelet'] }),
   describe: ({ node, args }) => `restart the kubelet of ${node} for ${args.settings.join(', ')}`,
   judge,

@@ -10,6 +10,8 @@ import type { Step } from './step.ts';
 import { traitsOf } from './step-kind.ts';
 import { isStoppedKubelet } from '../../../observe/symptoms/services.ts';
 import { ETCD } from '../../../talos/settings/rows/control-plane.ts';
+import { lacksOnlyKubernetes } from '../../../observe/facts/holds.ts';
+import type { Cluster } from '../../../spec/model.ts';
 
 /** True if the node is in a stage in which Talos accepts a config. That includes `booting`, where a node stays if its services cannot start. */
 export function acceptsConfigChanges({ facts }: NodeObservation): boolean {
@@ -42,6 +44,25 @@ export function mayRepair(observed: NodeObservation, difference: ConfigDifferenc
   const isEtcdUnhealthy = hasFailingEtcd(observed) && !hasLostLeader(observed);
   if (ETCD.has(difference)) return isEtcdUnhealthy || etcdAlarms({ nodes: [observed] }).includes('NOSPACE');
   return effect?.kind !== 'live' && (isEtcdUnhealthy || failing.some((name) => name.startsWith('kube')));
+}
+
+/**
+ * True if the difference is sent as a repair. While only the Kubernetes API is missing, Ichor does not guess which setting is at fault, and sends
+ * them all. A worker's reboot still waits: it could not be drained, its pods would not return, and it cannot bring the API back.
+ */
+export function isSentAsRepair(
+  { cluster, observation }: { readonly cluster: Cluster; readonly observation: Observation },
+  observed: NodeObservation,
+  difference: ConfigDifference,
+): boolean {
+  if (mayRepair(observed, difference)) return true;
+  if (!lacksOnlyKubernetes(cluster, observation)) return false;
+
+  const { kind } = difference.effect ?? {};
+  if (kind === 'reboot') return hasEtcd(observed) && valueOf(observed.facts.mayFallBack) !== true;
+
+  // A live change needs no API anyway, unless it rewrites the config, which restarts Kubernetes.
+  return kind !== 'live' || valueOf(observed.facts.config)?.isRewritten === true;
 }
 
 export function isRepair(step: Step): boolean {

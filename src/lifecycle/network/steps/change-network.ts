@@ -4,7 +4,7 @@
  * affect the network.
  */
 import { hasChangedConfig, triesConfig, triesWantedConfig } from '../../../observe/facts/config-trial.ts';
-import { whyChangeMustWait, whyDisruptionMustWait } from '../../../observe/facts/holds.ts';
+import { whyChangeMustWait, whyDisruptionMustWait, lacksOnlyKubernetes } from '../../../observe/facts/holds.ts';
 import { readLinks } from '../../../observe/facts/identity.ts';
 import { readTalosVersion } from '../../../observe/facts/machine.ts';
 import { missingEndpoint } from '../../../observe/facts/new-endpoint.ts';
@@ -25,7 +25,7 @@ import { changeNode, renderedConfig, type OpenNode } from '../../core/step/chang
 import { factDigests, offerConsent, plannedStepIds, wasPlanned, type Draft } from '../../core/step/draft.ts';
 import { ESTIMATES_MS } from '../../core/step/estimates.ts';
 import { checkNodeHealthy, recoveryArguments, type RecoveryArguments } from '../../core/step/node-back.ts';
-import { isRepair, mayRepair } from '../../core/step/repairs.ts';
+import { isRepair, mayRepair, isSentAsRepair } from '../../core/step/repairs.ts';
 import { readRunningConfig, TRY_MS, tryConfig } from '../../core/step/send-config.ts';
 import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts';
 import {
@@ -97,14 +97,15 @@ export function planNetworkChanges(draft: Draft): void {
     if (observed === undefined || draft.barred.has(node.name) || wasPlanned(draft, `move-node/${node.name}`)) continue;
     const isTrying = triesConfig(observed);
     const isFree = whyDisruptionMustWait(cluster, observation, node.name) === undefined;
+    const isAllowed = whyChangeMustWait(cluster, observation, node.name) === undefined;
     const mayTry = (): boolean =>
       !isOnlyControlPlane(cluster, node) || isVipNeeded || offerConsent(draft, 'interrupt', node.name, trialLoss(node));
     const known = networkChanges(observed).filter(
       (difference) =>
         endpoint?.holds(difference) !== true &&
         (mayRepair(observed, difference)
-          ? whyChangeMustWait(cluster, observation, node.name) === undefined
-          : isFree && mayTry()),
+          ? isAllowed
+          : (isFree || (isAllowed && lacksOnlyKubernetes(cluster, observation))) && mayTry()),
     );
     const differences = [...known, ...(isFree ? consentedUnknownChanges(draft, observed, mayTry) : [])];
     const change = orOpenings(draft, { node, observed, differences, after: last });
@@ -145,7 +146,9 @@ function planNode(draft: Draft, { node, observed, differences, after, onlyOpens 
       changes: differences.map(changeText),
       places: differences.flatMap(({ place }) => place ?? []),
       ...recoveryArguments(draft.input.cluster, node, observed),
-      ...((onlyOpens === true || differences.some((one) => mayRepair(observed, one))) && { mends: true }),
+      ...((onlyOpens === true || differences.some((one) => isSentAsRepair(draft.input, observed, one))) && {
+        mends: true,
+      }),
       ...(differences.some(({ effect }) => effect?.kind === 'unknown') && { hasUnknown: true }),
     },
     because: isLeftOver
