@@ -139,15 +139,12 @@ function configDifferences(
     node !== undefined &&
     isOnlyControlPlane(draft.input.cluster, node) &&
     draft.input.confirmed?.has(`interrupt:${node.name}`) !== true;
-  const blockers = { whyBlocked, whyWithheld, whyNotReady, needsConsent, endpoint };
-
-  // A repair does not wait for the Kubernetes API, so its own guard is the reason.
-  const blockersOf = (difference: ConfigDifference): ChangeBlockers =>
-    waitsOnlyForItsGuard(draft, observed, difference) ? { ...blockers, whyBlocked: whyWithheld } : blockers;
+  const blockers = { whyWithheld, whyNotReady, needsConsent, endpoint };
   const reasons = new Map<string, NodeDifference>();
   for (const difference of others) {
     const own = isOfTaints(difference) ? WHY_TAINTS_UNCHANGED : whyCarried(difference);
-    const given = own ?? whyNotApplied(observed.node, difference, blockersOf(difference));
+    const whyHeld = waitsOnlyForItsGuard(draft, observed, difference) ? whyWithheld : whyBlocked;
+    const given = own ?? whyNotApplied(observed.node, difference, { ...blockers, whyBlocked: whyHeld });
     const reason = typeof given === 'string' ? { why: given } : given;
     const differences = [...(reasons.get(reason.why)?.differences ?? []), difference];
     reasons.set(reason.why, { node: observed.node, differences, ...reason });
@@ -163,6 +160,7 @@ function configDifferences(
   ];
 }
 
+/** A repair does not wait for the Kubernetes API, so its own guard is the reason. */
 function waitsOnlyForItsGuard(
   { input, barred }: Draft,
   observed: NodeObservation,

@@ -3,11 +3,6 @@ import { withKeptPlainVar } from '../machine-config/plain-var.ts';
 import { once } from '../../base/once.ts';
 import { compareVersions } from '../../catalog/version.ts';
 import type { CallOptions, ResourceCalls } from '../../talos-api/port.ts';
-import { sameSet } from '../../spec/import/difference-reasons.ts';
-import { configDifferences, type NamedDocument } from '../../spec/import/differences.ts';
-import { isRecord, valueAt } from '../../spec/patch-facts.ts';
-import { WHOLE_DISK_MIN_BYTES } from '../../spec/node-volumes.ts';
-import { parseSize } from '../../spec/size.ts';
 import { configValues } from '../../talos/config-values.ts';
 import {
   isInTryMode,
@@ -16,9 +11,8 @@ import {
   type ActiveAndStoredConfigs as HeldMachineConfigs,
 } from '../../talos-api/resources/machine-config.ts';
 import { growingDocuments, isAddedGrow } from '../machine-config/added-grow.ts';
-import { certifiedNames } from '../machine-config/certified-names.ts';
 import { rebuildScopeIn, withoutRebuildMark } from '../machine-config/rebuild-mark.ts';
-import { canonicalConfig, parseConfig } from '../machine-config/canonical.ts';
+import { canonicalConfig } from '../machine-config/canonical.ts';
 import {
   diffConfigs,
   settingIdsIn,
@@ -48,7 +42,6 @@ import type { ConfigObservation } from './observation.ts';
 import type { IsDefault } from '../machine-config/talos-defaults.ts';
 import { isStagedByOthers } from '../machine-config/staged-mark.ts';
 import { readTransitions, withMemoryEffects } from '../machine-config/transitions.ts';
-import { isWithdrawnRoutes } from '../machine-config/tailscale-state.ts';
 import { unwantedStored } from '../machine-config/unwanted-stored.ts';
 import type { WantedConfig } from '../machine-config/wanted-config.ts';
 import { optional } from '../../base/record.ts';
@@ -56,18 +49,11 @@ import { effectiveConfig } from '../../talos/effective/effective-config.ts';
 import { effectOf } from '../../talos/settings/table.ts';
 import type { Origin } from '../../talos/settings/shown.ts';
 import type { ChangeEffect } from '../../talos/settings/effect.ts';
-import { isWithinSetting, isWholeDocument, keysOfSetting } from '../../talos/settings/setting.ts';
+import { isWholeDocument } from '../../talos/settings/setting.ts';
 import { INLINE_MANIFESTS } from '../../talos/settings/rows/manifests.ts';
-import {
-  INSTALL,
-  TALOS_PARTITIONS,
-  USER_VOLUMES,
-  VOLUME_MIN_SIZE,
-  VOLUME_GROWTH,
-} from '../../talos/settings/rows/storage.ts';
-import { SECRETS_ENCRYPTION } from '../../talos/settings/rows/keys.ts';
+import { INSTALL, TALOS_PARTITIONS } from '../../talos/settings/rows/storage.ts';
 import { FIREWALL } from '../../talos/settings/rows/network.ts';
-import { CERTIFICATE_NAMES } from '../../talos/settings/rows/control-plane.ts';
+import { withoutSameMeaning } from '../machine-config/same-meaning.ts';
 
 export interface ConfigReading {
   /** The node's addresses with prefix lengths. Called only if etcd's subnets differ. */
@@ -411,74 +397,6 @@ function differenceScore({ differences }: Comparison): number {
 }
 
 const DOCUMENT_WEIGHT = 1_000;
-
-/** Drops differences between values that Talos treats as equal, such as another tool's spelling. */
-function withoutSameMeaning(
-  differences: readonly SettingDifference[],
-  running: string,
-  wanted: string,
-): readonly SettingDifference[] {
-  if (differences.length === 0) return differences;
-  const same = configDifferences('', documentsIn(running), documentsIn(wanted)).filter(
-    (one) => one.isSameMeaning && !(CERTIFICATE_NAMES.is(one) && hasNewName(one.is ?? '[]', running)),
-  );
-  return differences
-    .filter((difference) => !addsOnlyDefaultSize(difference, running))
-    .filter((difference) => !isWithdrawnRoutes(difference, running, wanted))
-    .filter((difference) => !hasSameNames(difference, [running, wanted]))
-    .filter((difference) => !SECRETS_ENCRYPTION.has(difference) || encryptionIn(running) !== encryptionIn(wanted))
-    .filter(
-      (difference) =>
-        !same.some((other) => other.document === difference.document && isWithinSetting(difference, other)),
-    );
-}
-
-/** A node that has accepted a volume without any size gives it the whole disk too. Earlier releases sent it so. */
-function addsOnlyDefaultSize(difference: ConfigDifference, running: string): boolean {
-  const { document, change, to = '' } = difference;
-  if (!USER_VOLUMES.has(difference) || change !== 'added') return false;
-  const isDefault =
-    VOLUME_GROWTH.is(difference) || (VOLUME_MIN_SIZE.is(difference) && parseSize(to) === WHOLE_DISK_MIN_BYTES);
-  const sizeAt = (key: string): unknown => valueAt(parseConfig(running).get(document), 'provisioning', key);
-  return isDefault && (sizeAt('minSize') ?? sizeAt('maxSize')) === undefined;
-}
-
-const ENCRYPTION = 'KubeEtcdEncryptionConfig';
-
-/**
- * The canonical encryption config, without a trailing `identity` provider. That provider only reads unencrypted Secrets, and appears in
- * migrated configs but not in new ones.
- */
-function encryptionIn(config: string): string {
-  const document = documentsIn(config).find(({ kind }) => kind === ENCRYPTION);
-  return canonicalConfig(JSON.stringify(document?.value ?? {}).replaceAll(',{"identity":{}}]', ']'));
-}
-
-/** True if a list of certificate names differs only in order or repeats. The lists come from the configs, since a difference may hide them. */
-function hasSameNames(difference: SettingDifference, configs: readonly string[]): boolean {
-  if (!CERTIFICATE_NAMES.is(difference)) return false;
-  const [from, to] = configs.map((config) =>
-    valueAt(parseConfig(config).get(difference.document), ...keysOfSetting(difference)),
-  );
-  return Array.isArray(from) && Array.isArray(to) && sameSet(from, to);
-}
-
-/**
- * Ichor writes every name into both certificates, but other tools do not. So a name counts as new only if it is missing from the running config's
- * certificates, endpoint and VIP.
- */
-function hasNewName(list: string, running: string): boolean {
-  const known = certifiedNames(running);
-  const names: unknown = JSON.parse(list);
-  return Array.isArray(names) && names.some((name) => !known.has(String(name)));
-}
-
-function documentsIn(config: string): readonly NamedDocument[] {
-  return (configValues(config) ?? []).filter(isRecord).map((value) => {
-    const { kind, name } = value;
-    return { value, ...(typeof kind === 'string' && { kind }), ...(typeof name === 'string' && { name }) };
-  });
-}
 
 interface ImageNeedsInput {
   readonly running: string;

@@ -1,6 +1,5 @@
 /** Rules about addresses, links, the endpoint and the pod network. */
 import type { RuleEntries } from './rule-entry.ts';
-import { VIP } from '../../talos/settings/rows/network.ts';
 
 export const NETWORK_RULES = {
   'address-from-platform': [

@@ -4,11 +4,12 @@
  */
 import { isRecord } from '../../base/record.ts';
 import { documentName, withoutEmpty } from '../../talos/config-values.ts';
-import { reasonOf, sameCard, sameEntries, sameSet, type RawDifference } from './difference-reasons.ts';
+import { reasonOf, type RawDifference } from './difference-reasons.ts';
 import { jsonText } from './draft.ts';
 import type { PlainMap } from './plain-yaml.ts';
 import { isWholeDocument, endsWithKey } from '../../talos/settings/setting.ts';
 import { CERTIFICATE_NAMES } from '../../talos/settings/rows/control-plane.ts';
+import { sameSet, sameCard, sameEntries } from './same-values.ts';
 
 export interface ConfigDifference {
   readonly node: string;

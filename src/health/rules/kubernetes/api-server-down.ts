@@ -47,6 +47,7 @@ export const apiServerDown: Rule = {
             '.',
           ],
           settings: [],
+          normalDuring: ['run'],
         },
     ),
     onCluster(

@@ -6,7 +6,7 @@ import { fileOf } from '../../../support/cluster-shape.ts';
 import { broughtUp, edited } from '../../../support/edited-cluster.ts';
 import { operatorWorld, type WorldOptions } from '../../../support/example-world.ts';
 
-const PLAIN = fileOf({ controlPlanes: 1, workers: 1, talos: 'v1.14.1', kubernetes: 'v1.34.3' });
+const PLAIN = fileOf({ controlPlanes: 1, workers: 1, talos: 'v1.14.1' });
 const running = once(() => broughtUp(PLAIN));
 
 function fileWith(node: string, patches: readonly object[], more: object = {}): string {
