@@ -3,6 +3,7 @@
  * `pkg/machinery/compatibility`, its constants and release notes, and operators' reports.
  */
 import { IchorError } from '../base/errors.ts';
+import { optional } from '../base/record.ts';
 import { byRule } from '../reference/rules/rules.ts';
 import type { CatalogFinding } from './finding.ts';
 import { EARLY_RELEASES, KUBERNETES_RELEASES, RELEASE_ROWS, type TalosRelease } from './releases.ts';
@@ -132,9 +133,10 @@ interface KnownDefect {
   /** `from` is the first affected version, and `until` is the first fixed one. */
   readonly from: string;
   readonly until: string;
-  readonly severity: 'error' | 'warning';
+  readonly severity: 'error' | 'warning' | 'notice';
   readonly why: string;
-  readonly source: string;
+  /** A report that shows the defect. Without one, the finding says that the defect is unconfirmed. */
+  readonly source?: string;
   /** If set, the defect affects only clusters whose settings match this pattern. */
   readonly onlyWith?: RegExp;
 }
@@ -145,7 +147,28 @@ const KNOWN_BAD: readonly KnownDefect[] = [
     until: '1.13.4',
     severity: 'error',
     why: 'pod sandboxes fail (containerd: cannot find shim for sandbox), as an operator reports',
-    source: 'https://github.com/siderolabs/talos/releases',
+  },
+  {
+    from: '1.13.1',
+    until: '1.13.2',
+    severity: 'warning',
+    why: 'its makers withdrew it as broken',
+    source: 'https://github.com/siderolabs/talos/issues/13312',
+  },
+  {
+    from: '1.13.3',
+    until: '1.13.4',
+    severity: 'warning',
+    why: "a whole number in the scheduler's config keeps all control plane pods from starting",
+    source: 'https://github.com/siderolabs/talos/issues/13445',
+    onlyWith: /KubeSchedulerConfiguration/,
+  },
+  {
+    from: '1.12.0',
+    until: '1.12.2',
+    severity: 'notice',
+    why: "its OOM controller may keep killing pods, among them Cilium's",
+    source: 'https://github.com/siderolabs/talos/issues/12526',
   },
   {
     from: '1.12.0-0',
@@ -156,6 +179,26 @@ const KNOWN_BAD: readonly KnownDefect[] = [
     onlyWith: /mirrors|RegistryMirrorConfig/,
   },
 ];
+
+/** The given release, or the first one after it that upgrades do not refuse. */
+function firstSoundRelease(talos: string): string {
+  const refused = KNOWN_BAD.find(
+    ({ from, until, severity }) =>
+      severity === 'error' && compareVersions(talos, from) >= 0 && compareVersions(talos, until) < 0,
+  );
+
+  return refused === undefined ? talos : firstSoundRelease(refused.until);
+}
+
+/** Community support for a minor ends with the next one, and its makers publish patch releases until the one after that. */
+export function isTalosSupported(talos: string): boolean {
+  return isAtLeastMinor(talos, TALOS_MINORS.at(-2) ?? NEWEST.minor);
+}
+
+/** Kubernetes maintains its three newest minors. */
+export function isKubernetesSupported(kubernetes: string): boolean {
+  return isAtLeastMinor(kubernetes, minorOf(KUBERNETES_RELEASES.at(-3) ?? kubernetes));
+}
 
 /** True if the Talos minor is newer than every minor for which Ichor has config schemas (document tables). */
 export function isNewerThanCatalogue(talos: string): boolean {
@@ -194,9 +237,9 @@ export function versionAdvice(
     findings.push({
       severity: bad.severity,
       rule: 'talos-known-bad',
-      message: `Talos ${tagOf(talos)}: ${bad.why}`,
-      hint: `Use v${bad.until} or later.`,
-      source: bad.source,
+      message: `Talos ${tagOf(talos)}: ${bad.why}${bad.source === undefined ? ' (unconfirmed)' : ''}`,
+      hint: `Use v${firstSoundRelease(bad.until)} or later.`,
+      ...optional('source', bad.source),
     });
   }
   if (version.prerelease !== undefined) {

@@ -30,6 +30,13 @@ export function renovateConfig(): object {
     packageRules: [
       { description: 'A cluster file takes no digest in a version', matchDepTypes: ['ichor'], pinDigests: false },
       {
+        description: 'A broken release is usually withdrawn or fixed within a week',
+        matchDepTypes: ['ichor'],
+        minimumReleaseAge: '7 days',
+        // Most container registries give no dates, and Renovate would otherwise hold their versions back for ever.
+        minimumReleaseAgeBehaviour: 'timestamp-optional',
+      },
+      {
         description: 'One pull request for each minor, so that one which does not fit yet holds back no other',
         matchDepNames: STEPWISE,
         separateMinorPatch: true,

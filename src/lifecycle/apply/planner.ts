@@ -83,6 +83,7 @@ import {
   planKeepUpgrade,
   planUpgrades,
   planInstallerName,
+  releaseFindings,
 } from '../talos-upgrade/index.ts';
 import { afterVmChanges, hostFindings, planIsoEjection, planVmChanges } from '../vms/index.ts';
 import {
@@ -171,6 +172,7 @@ const PASSES: readonly Pass[] = [
   versionOwnerFindings,
   planReadBacks,
   ({ input, steps }) => (steps.length === 0 ? [] : newerReleaseFindings(input)),
+  ({ input }) => releaseFindings(input),
   firecrackerFindings,
   tailscaleFindings,
   planWhatStays,

@@ -14,6 +14,7 @@ export { oldTalosFindings } from './old-talos.ts';
 export { planUpgrades } from './plan-upgrades.ts';
 export { recordRolledBackFrom, withInstallerRecorded } from './record-installer.ts';
 export { recordInstallers } from './record-installers.ts';
+export { releaseFindings } from './release-findings.ts';
 export { keepDrained } from './resumed-upgrade.ts';
 export { assertEtcdStarts, checkLostEtcd, planEtcdRollback, type EtcdArguments } from './rollback-etcd.ts';
 export { readRefusedSettings, rollbackFindings, rollbackTarget, type RefusedSettings } from './rollback.ts';

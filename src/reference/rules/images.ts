@@ -270,6 +270,16 @@ export const IMAGE_RULES = {
     'Use the release that the finding names.',
     'advice',
   ],
+  'later-patch-release': [
+    'notice',
+    'The plan upgrades to a release of Talos or Kubernetes of which Ichor knows a later patch release.',
+    'Write the version that the finding names.',
+  ],
+  'minor-without-support': [
+    'notice',
+    'The plan upgrades to a minor of Talos or Kubernetes that gets no more patch releases.',
+    'Go on to the next minor when this upgrade is done.',
+  ],
   'talos-without-notes': [
     'notice',
     'No node runs the Talos release yet, and it is newer than those that Ichor knows. It may not exist, and the plan cannot warn of its changes.',
