@@ -29,14 +29,17 @@ export class SecretMatcher {
     this.#values.add(value);
     const texts = [...new Set(withPieces(value))].filter((text) => !this.#encoded.has(text));
     for (const text of texts) this.#encoded.add(text);
+
+    // A long manifest has thousands of lines that begin alike, so each list is sorted only once.
+    const grownLists = new Set<string[]>();
     for (const form of new Set(texts.flatMap(encodedForms))) {
       const hash = hashAt(form, 0);
-      const forms = [...(this.#forms.get(hash) ?? []), form];
-      this.#forms.set(
-        hash,
-        forms.toSorted((a, b) => b.length - a.length),
-      );
+      const forms = this.#forms.get(hash) ?? [];
+      forms.push(form);
+      this.#forms.set(hash, forms);
+      grownLists.add(forms);
     }
+    for (const forms of grownLists) forms.sort((a, b) => b.length - a.length);
   }
 
   /** All matches, ordered by their start. They may overlap. */
