@@ -41,3 +41,17 @@ it('computes a patch that turns any config into any other', () => {
     }),
   );
 });
+
+const policy = (level: string) => ({ apiVersion: 'audit.k8s.io/v1', kind: 'Policy', rules: [{ level }] });
+
+it.each([
+  [{ apiServer: { auditPolicy: policy('Metadata') } }, { apiServer: { auditPolicy: policy('None') } }],
+  [{ network: { podSubnets: ['10.244.0.0/16'] } }, { network: { podSubnets: ['10.244.0.0/16', 'fd00::/48'] } }],
+])('writes a field whole if Talos replaces it with a patch’s value (%#)', (before, after) => {
+  const from = [documentOf({ version: 'v1alpha1', cluster: before })];
+  const to = [documentOf({ version: 'v1alpha1', cluster: after })];
+
+  const patches = patchesOf(configChanges(from, to)).map((patch) => JSON.stringify(patch));
+
+  expect(applyPatches(from, patches, 'v1.13.9').documents[0]?.value['cluster']).toMatchObject(after);
+});

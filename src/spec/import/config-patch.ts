@@ -2,11 +2,14 @@
  * Computes the patch that turns one machine config into another. It sets added and changed values, and removes values with `$patch: delete`.
  * If a list only grew, the patch has just the new items, which Talos appends. Any other changed list is deleted and set again.
  */
+import { NEWEST } from '../../catalog/versions.ts';
 import { VERBATIM_KEYS } from '../../talos/config-values.ts';
 import type { Document } from '../../talos/documents-text.ts';
+import { documentTable, shapeOf, type FieldShape } from '../../talos/documents/tables.ts';
+import { LEGACY_KIND } from '../../talos/settings/setting.ts';
 import { isRecord } from '../patch-facts.ts';
 import { jsonText } from './draft.ts';
-import type { PlainMap } from './plain-yaml.ts';
+import { asText, type PlainMap } from './plain-yaml.ts';
 
 /** One config value to set or delete. */
 export interface Change {
@@ -86,6 +89,10 @@ function compare(at: ChangeTarget, from: unknown, to: unknown, changes: Change[]
   // In fields that Talos passes through verbatim, an empty list or map is meaningful.
   const isVerbatim = at.path.slice(0, -1).some((key) => VERBATIM_KEYS.test(key));
   const hasKeys = isRecord(to) && Object.keys(to).length > 0;
+  if (hasKeys && isReplacedWhole(at)) {
+    changes.push({ ...at, kind: 'set', value: to });
+    return;
+  }
   if (hasKeys && (isRecord(from) || isEmpty(from))) {
     const before = isRecord(from) ? from : {};
     for (const key of new Set([...Object.keys(before), ...Object.keys(to)]))
@@ -102,12 +109,28 @@ function compare(at: ChangeTarget, from: unknown, to: unknown, changes: Change[]
     return;
   }
   if (Array.isArray(from) && Array.isArray(to) && from.length > 0) {
-    const grown = jsonText(to.slice(0, from.length)) === jsonText(from);
+    const grown = !isReplacedWhole(at) && jsonText(to.slice(0, from.length)) === jsonText(from);
     if (!grown) changes.push({ ...at, kind: 'delete' });
     changes.push({ ...at, kind: 'set', value: grown ? to.slice(from.length) : to });
     return;
   }
   changes.push({ ...at, kind: 'set', value: to });
+}
+
+/** True for a field, such as the audit policy, whose value a patch replaces. A patch with only the changed part would drop the rest. */
+function isReplacedWhole({ header, path: keys }: ChangeTarget): boolean {
+  const table = documentTable(NEWEST.minor);
+  const root = table.kinds.get(asText(header['kind']) ?? LEGACY_KIND)?.root;
+
+  let shape = table.types.get(root ?? '');
+  let field: FieldShape | undefined;
+
+  for (const key of keys) {
+    field = shape?.fields.find((candidate) => candidate.key === key);
+    shape = field && shapeOf(table, field.type);
+  }
+
+  return field?.replace === true;
 }
 
 function isEmpty(value: unknown): boolean {
