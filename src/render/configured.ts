@@ -10,6 +10,7 @@ import { lintConfigs, lintEachNode } from '../spec/lint/registry.ts';
 import { loadCluster, type LoadOptions, type LoadResult } from '../spec/load.ts';
 import { controlPlanes, type Cluster, type NodeSpec } from '../spec/model.ts';
 import { samplesFor } from '../spec/node-features.ts';
+import { featuresToExamine, rememberTexts } from '../spec/patch-texts.ts';
 import { configValues } from '../talos/config-values.ts';
 import { effectiveConfig, type EffectiveConfig } from '../talos/effective/effective-config.ts';
 import type { SecretsBundle } from '../talos/secrets-bundle.ts';
@@ -20,10 +21,16 @@ import type { NodeImage } from './settings/hardware.ts';
 import { newerThanIchor } from './verify.ts';
 
 /** Like `loadCluster`, but adds the findings about the rendered configs. */
-export async function loadConfigured(options: LoadOptions): Promise<LoadResult> {
+export function loadConfigured(options: LoadOptions): Promise<LoadResult> {
+  return loadWithTexts(options, new Map());
+}
+
+/** Like `loadConfigured`, with the values of the variables that the rules may examine. */
+export async function loadWithTexts(options: LoadOptions, texts: ReadonlyMap<string, string>): Promise<LoadResult> {
   const loaded = await loadCluster(options);
   const { understood } = loaded;
   if (understood === undefined) return loaded;
+  rememberTexts(understood, texts);
   return { ...loaded, findings: loaded.framed([...loaded.findings, ...configFindings(understood)]) };
 }
 
@@ -114,7 +121,7 @@ const renderCaches = new WeakMap<Cluster, RenderCache>();
 function renderCacheFor(cluster: Cluster): RenderCache {
   const before = renderCaches.get(cluster);
   if (before !== undefined) return before;
-  const renderer = createRenderer({ cluster, bundle: NO_SECRETS, features: samplesFor(cluster) });
+  const renderer = createRenderer({ cluster, bundle: NO_SECRETS, features: featuresToExamine(cluster) });
   const work = { written: cluster, renderer, configs: new Map<string, EffectiveConfig | undefined>() };
   renderCaches.set(cluster, work);
   return work;

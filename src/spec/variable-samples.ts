@@ -16,6 +16,8 @@ const HOST_SAMPLE = `${TEXT_SAMPLE}.invalid`;
 
 /** The first pattern that matches `KIND.KEY.KEY=VALUE` wins. In VALUE, `#` is the variable. */
 const SAMPLES_BY_PATTERN: readonly (readonly [RegExp, string])[] = [
+  // Rules take a manifest's URL for content that they cannot know.
+  [/(inlineManifests\.contents|^KubeInlineManifestConfig\.manifest)=#$/, `https://${HOST_SAMPLE}`],
   [/(logging\.destinations\.endpoint|^KmsgLogConfig\.url)=#$/, `tcp://${HOST_SAMPLE}:514`],
   [/(peers|^EventSinkConfig)\.endpoint=#$/, `${IP_SAMPLE}:51820`],
   [/\.endpoint=#:/, IP_SAMPLE],
@@ -161,7 +163,7 @@ function linkAddressAt(document: unknown, path: Path): string | undefined {
 }
 
 function singleLines(value: unknown, path: Path): readonly (readonly [Path, string])[] {
-  if (typeof value === 'string') return value.includes('\n') ? [] : [[path, value]];
+  if (typeof value === 'string') return value.trim().includes('\n') ? [] : [[path, value.trim()]];
   if (typeof value !== 'object' || value === null) return [];
   return Object.entries(value).flatMap(([key, item]) =>
     singleLines(item, [...path, Array.isArray(value) ? Number(key) : key]),

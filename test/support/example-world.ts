@@ -41,7 +41,7 @@ import { simulatedInfrastructure } from '../../src/sim/proxmox/from-cluster.ts';
 import { createSimulatedProxmox, type SimulatedProxmox } from '../../src/sim/proxmox/proxmox.ts';
 import { createSimulation, type Simulation } from '../../src/sim/simulation.ts';
 import { createVirtualClock, type VirtualClock } from '../../src/sim/virtual-clock.ts';
-import { loadConfigured, withEffectiveNetwork } from '../../src/render/configured.ts';
+import { loadWithTexts, withEffectiveNetwork } from '../../src/render/configured.ts';
 import { controlPlanes, type Cluster } from '../../src/spec/model.ts';
 import { withSecrets, type FeatureSecret } from '../../src/spec/node-features.ts';
 import { createMemoryJournal, createMemoryLocks, createMemorySnapshots } from './memory-store.ts';
@@ -180,7 +180,7 @@ export interface OperatorWorld {
   onDial(listener: (host: string) => void): void;
 }
 
-/** The text of an example and its path, as `loadConfigured` wants it. */
+/** The text of an example and its path, as `loadWithTexts` wants it. */
 export function example(name: string): { readonly text: string; readonly path: string } {
   const path = `${EXAMPLES}${name}/cluster.yaml`;
   return { text: readFileSync(path, 'utf8'), path };
@@ -495,12 +495,17 @@ async function loadFile(file: {
   readonly text: string;
   readonly path?: string;
   readonly files?: Readonly<Record<string, string>>;
+  /** The values of variables that rules may examine, as on a computer with the key. */
+  readonly texts?: Readonly<Record<string, string>>;
 }): Promise<Cluster> {
   const path = file.path ?? 'cluster.yaml';
-  const { cluster, findings } = await loadConfigured({
-    path,
-    readFile: (name) => (name === path ? file.text : file.files?.[name]),
-  });
+  const { cluster, findings } = await loadWithTexts(
+    {
+      path,
+      readFile: (name) => (name === path ? file.text : file.files?.[name]),
+    },
+    new Map(Object.entries(file.texts ?? {})),
+  );
   const errors = findings.filter(({ severity }) => severity === 'error');
   if (cluster === undefined || errors.length > 0) throw new Error(errors.map(({ message }) => message).join('\n'));
   return cluster;

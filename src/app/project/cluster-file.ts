@@ -44,6 +44,7 @@ export async function loadFile(
   if (loaded.cluster === undefined) return loaded;
   const { cluster } = loaded;
   host.redactor.keepReadable(publicNamesOf(host, cluster));
+  if (cluster.variables !== undefined) await (await import('./encrypted-texts.ts')).openEncryptedTexts(host, cluster);
   const gates =
     cluster.gates === undefined ? [] : (await import('./gate-programs.ts')).gateProgramFindings(host, cluster);
   const more = markAccepted(cluster, [

@@ -13,6 +13,8 @@ import {
   type FeatureSecret,
   type ResolvedFeature,
 } from '../../spec/node-features.ts';
+import { VARIABLES, variablesIn } from '../../spec/patch-variables.ts';
+import { findUnfilledValues } from '../../spec/unfilled.ts';
 import type { Host } from '../environment/host.ts';
 import { resolverOf } from '../credentials/references.ts';
 
@@ -56,8 +58,20 @@ export function sampleFeatures(host: Host, cluster: Cluster): OpenedFeatures {
   return { features: samplesFor(cluster), ephemeral: [] };
 }
 
+/**
+ * The samples that stand for variables of SOPS files. A simulated node has the real values if the cluster file was imported from it, and a
+ * sample that differs from those is no edit.
+ */
+export function samplesOfEncryptedVariables(cluster: Cluster): readonly string[] {
+  const samples = variablesIn(samplesFor(cluster));
+
+  return secretsOf(cluster)
+    .filter(({ feature, reference }) => feature === VARIABLES && reference.kind === 'sops')
+    .flatMap(({ path }) => samples.get(path.join('.')) ?? []);
+}
+
 function checkValue(host: Host, cluster: Cluster, secret: FeatureSecret, value: string): void {
-  const [unresolved] = findUnresolved(value);
+  const [unresolved] = secret.feature === VARIABLES ? placeholdersOfVariable(cluster, value) : findUnresolved(value);
   if (unresolved !== undefined)
     throw new IchorError(
       'invalid-input',
@@ -77,6 +91,11 @@ function checkValue(host: Host, cluster: Cluster, secret: FeatureSecret, value: 
       feature.ofNodes?.[secret.node ?? ''] ?? feature.options,
     ),
   );
+}
+
+/** A file or a manifest may have placeholders of its own. The check of the rendered config judges those, since it sees what defines them. */
+function placeholdersOfVariable({ literal }: Cluster, value: string): readonly { readonly text: string }[] {
+  return value.trim().includes('\n') ? [] : findUnfilledValues(value, literal);
 }
 
 /** Reports the features' reminders, except notices, which only `check` shows. */

@@ -10,7 +10,8 @@ import { isAccepted, markAccepted } from '../../spec/accept.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { lintConfigs } from '../../spec/lint/registry.ts';
 import type { Cluster } from '../../spec/model.ts';
-import { samplesFor, type ResolvedFeature } from '../../spec/node-features.ts';
+import type { ResolvedFeature } from '../../spec/node-features.ts';
+import { featuresToExamine } from '../../spec/patch-texts.ts';
 import { mayBeUnfilled } from '../../spec/unfilled.ts';
 import { withoutSampleFindings } from '../../spec/variable-samples.ts';
 import type { EffectiveConfig } from '../../talos/effective/effective-config.ts';
@@ -30,7 +31,7 @@ export async function verifyCluster(host: Host, cluster: Cluster): Promise<reado
   const configs = new Map<string, EffectiveConfig>();
   const secrets = {
     bundle: await sampleBundle(cluster.talos, host.random),
-    features: samplesFor(cluster),
+    features: featuresToExamine(cluster),
   };
   const renderer = createRenderer({ cluster, ...secrets });
   const inputOf = createInputs(cluster, secrets);

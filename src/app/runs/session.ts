@@ -31,7 +31,7 @@ import type { Host } from '../environment/host.ts';
 import type { Environment } from '../environment/environment.ts';
 import { openAccess, withDnsNames, type At } from '../nodes/access.ts';
 import { refuseErrors } from '../project/cluster-file.ts';
-import { openFeatures, sampleFeatures } from '../project/features.ts';
+import { openFeatures, sampleFeatures, samplesOfEncryptedVariables } from '../project/features.ts';
 import { gitHistories } from '../project/git-history.ts';
 import { manifestFindings } from '../project/own-manifests.ts';
 import { verifySome } from '../project/verify.ts';
@@ -213,7 +213,8 @@ async function configsOf(
     request.onFindings?.(findings);
     refuseErrors(cluster.file, findings);
   }
-  const rendered = wantedConfigs(configs, { cluster, secrets, ephemeral });
+  const uncompared = request.environment.simulated === undefined ? ephemeral : samplesOfEncryptedVariables(cluster);
+  const rendered = wantedConfigs(configs, { cluster, secrets, ephemeral: uncompared });
   const variables = usesSamples
     ? []
     : [...variablesIn(features).values()].filter((value) => !ephemeral.includes(value));

@@ -23,6 +23,7 @@ export async function runCheck(this: IchorContext, flags: CheckFlags): Promise<v
     ...(isValid ? await validateConfigs(this, cluster) : await lintConfigsOnly(understood)),
     ...(await expiryFindings(understood)),
     ...(await secretFindings(this, understood)),
+    ...(await unexaminedFindings(cluster)),
   ]);
   // Skip the live check if the file has errors, since it could contact the wrong machines.
   const canCheckLive = flags.live && cluster !== undefined && !hasErrors(inFile);
@@ -82,6 +83,12 @@ async function secretFindings(context: IchorContext, cluster: Cluster | undefine
   if (cluster === undefined) return [];
   const { clearSecretFindings } = await import('../../app/credentials/clear-secrets.ts');
   return clearSecretFindings(context, cluster);
+}
+
+async function unexaminedFindings(cluster: Cluster | undefined): Promise<readonly Finding[]> {
+  if (cluster?.variables === undefined) return [];
+  const { unexaminedTextFindings } = await import('../../app/project/encrypted-texts.ts');
+  return unexaminedTextFindings(cluster);
 }
 
 async function gitOpsFindings(context: IchorContext, cluster: Cluster): Promise<readonly Finding[]> {

@@ -98,6 +98,12 @@ export const FILE_RULES = {
     'Write `${NAME}` in the patch, and a secret reference under `variables`.',
     'advice',
   ],
+  'texts-not-examined': [
+    'notice',
+    'A patch takes a whole text from a SOPS file that cannot be decrypted here, so no rule has examined that text.',
+    'Run `ichor check` where the key is.',
+    'advice',
+  ],
   'secret-in-values': [
     'warning',
     'Helm values have a secret as plain text.',

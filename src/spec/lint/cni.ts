@@ -2,6 +2,7 @@
 import { textAt } from '../../talos/effective/accessors.ts';
 import type { Finding } from '../finding.ts';
 import { controlPlanes } from '../model.ts';
+import { TEXT_SAMPLE } from '../variable-samples.ts';
 import { findingAt, type ConfigRule, type ConfiguredCluster } from './rule.ts';
 
 export const cniRule: ConfigRule = { name: 'the CNI and kube-proxy fit together', check: checkCni };
@@ -46,7 +47,7 @@ function checkCni(cluster: ConfiguredCluster): readonly Finding[] {
   ];
 }
 
-/** A missing kube-proxy is only a warning if the config's manifests appear to install another service proxy. */
+/** A missing kube-proxy is only a warning if the config's manifests appear to install another service proxy, or cannot be examined. */
 export function missingProxySeverity(manifests: readonly string[]): Finding['severity'] {
-  return manifests.some((text) => /kube-(proxy|router)/.test(text)) ? 'warning' : 'error';
+  return manifests.some((text) => /kube-(proxy|router)/.test(text) || text.includes(TEXT_SAMPLE)) ? 'warning' : 'error';
 }

@@ -13,6 +13,7 @@ import { controlPlanes, type Cluster, type Feature, type NodeSpec } from '../mod
 import { featureDependency, featuresOf, installedFeatures, type NodeFeature } from '../node-features.ts';
 import { volumesToRender } from '../node-volumes.ts';
 import { listAt, valueAt } from '../patch-facts.ts';
+import { withOpenedTexts } from '../patch-texts.ts';
 import { parseSecretReference } from '../secret-reference.ts';
 import { appliedTaints } from './registration.ts';
 import {
@@ -216,7 +217,8 @@ function checkObsoleteCriTables(cluster: ConfiguredCluster): readonly Finding[] 
   const found = new Map<string, Finding>();
   for (const node of cluster.nodes) {
     for (const { place, text } of containerdTexts(cluster, node)) {
-      if (!text.includes(OLD_CRI_PLUGIN) || cluster.configOf(node)?.mentions(OLD_CRI_PLUGIN) !== true) continue;
+      if (!withOpenedTexts(cluster, text).includes(OLD_CRI_PLUGIN)) continue;
+      if (cluster.configOf(node)?.mentions(OLD_CRI_PLUGIN) !== true) continue;
       const message =
         'a patch sets tables of `io.containerd.grpc.v1.cri`, the CRI plugin of containerd 1: containerd 2 ignores them without a message';
       const hint =

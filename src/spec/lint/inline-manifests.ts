@@ -4,6 +4,7 @@ import { configValues } from '../../talos/config-values.ts';
 import type { Finding } from '../finding.ts';
 import type { NodeSpec } from '../model.ts';
 import { listAt, valueAt, type PatchDocument } from '../patch-facts.ts';
+import { withOpenedTexts } from '../patch-texts.ts';
 import type { Path } from '../tree.ts';
 import { isRendered, type ConfigRule, type ConfiguredCluster } from './rule.ts';
 
@@ -18,9 +19,12 @@ export const inlineManifestRule: ConfigRule = {
 };
 
 function checkDocument(cluster: ConfiguredCluster, node: NodeSpec, document: PatchDocument): readonly Finding[] {
-  return manifestsIn(document).flatMap(({ name, text, path }) => {
+  return manifestsIn(document).flatMap(({ name, text: written, path }) => {
+    if (typeof written !== 'string') return [];
+
     // A variable is filled in before Talos reads the text.
-    if (typeof text !== 'string' || configValues(text.replaceAll(/\$\{[^}\n]*\}/g, 'x')) !== undefined) return [];
+    const text = withOpenedTexts(cluster, written);
+    if (configValues(text.replaceAll(/\$\{[^}\n]*\}/g, 'x')) !== undefined) return [];
     if (!isRendered(cluster, node, text.split('${')[0] ?? text)) return [];
     const where = document.place(path);
     return {
