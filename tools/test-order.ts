@@ -22,6 +22,7 @@ const SLOW = [
   'real/netboot-persistent',
   'real/netboot-two-servers',
   'real/netboot-guide',
+  'contract/secrets/canaries',
   'contract/lifecycle/core/mistaken-worker',
   'contract/lifecycle/core/mistaken-control-plane',
   'contract/lifecycle/rotation/rotation',

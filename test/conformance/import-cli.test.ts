@@ -143,6 +143,46 @@ describe('ichor import talhelper', () => {
     expect(rendered.stdout).toContain('password: hunter2-hunter2');
   });
 
+  it.each([
+    {
+      name: 'a manifest',
+      keys: 'inlineManifests: [{ name: hook, contents: "@./own.sops.yaml" }]',
+      plain: 'apiVersion: v1\nkind: ConfigMap\nmetadata: { name: hook }\ndata: { url: Plain7words }\n',
+      flags: [],
+    },
+    {
+      name: 'a file in a patch',
+      keys: 'patches: ["@./own.sops.yaml"]',
+      plain: 'machine: { files: [{ path: /var/a, op: create, content: "one\\nPlain7words\\n" }] }\n',
+      flags: [],
+    },
+    {
+      name: 'a file in a patch that takes no references',
+      keys: 'patches: ["@./own.sops.yaml"]',
+      plain:
+        'machine: { files: [{ path: /var/a, op: create, content: Plain7words }, { path: /var/b, op: create, content: Plain8words }] }\n',
+      flags: ['--reveal'],
+    },
+  ])('keeps the decrypted text of $name encrypted, and whole', async ({ keys, plain, flags }) => {
+    cpSync(join(PROJECTS, 'minimal'), folder, { recursive: true });
+    const key = await generateIdentity();
+    const context = { file: 'own.sops.yaml', now: new Date(), random: systemRandom };
+    write('own.sops.yaml', await encryptSops(plain, { recipients: [key.recipient] }, context));
+    write('.sops.yaml', `creation_rules: [{ age: ${key.recipient} }]\n`);
+    write('talsecret.yaml', renderBundle(bundle));
+    write('talconfig.yaml', `${readFileSync(join(folder, 'talconfig.yaml'), 'utf8')}${keys}\n`);
+    const env = { SOPS_AGE_KEY: key.identity };
+
+    const imported = await ichor(['import', 'talhelper', '--to', 'cluster.yaml', ...flags], env);
+    const rendered = await ichor(['render', '--show-secrets'], env);
+
+    expect(imported.code, imported.stderr).toBe(0);
+    expect(imported.stderr).not.toContain('Differs in the machine configs');
+    expect(readFileSync(join(folder, 'cluster.yaml'), 'utf8') + imported.stderr).not.toMatch(/Plain\dwords/);
+    expect(rendered.stdout).toContain('Plain7words');
+    expect(rendered.stdout).not.toMatch(/contents?: \|-/);
+  });
+
   it('goes on without the key of an encrypted talenv file when the environment has its variables, and says which it lacks', async () => {
     cpSync(join(PROJECTS, 'variables'), folder, { recursive: true });
     const plain = readFileSync(join(folder, 'talenv.yaml'), 'utf8').replace('---\n', '');

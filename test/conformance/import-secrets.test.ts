@@ -1,6 +1,6 @@
 /**
  * No importer writes a secret of the old files into the cluster file, or prints one: each becomes a reference, and the configs stay the
- * same.
+ * same. Only a file or a manifest that the user has written in the clear stays as it is.
  */
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -103,6 +103,8 @@ type Files = Readonly<Record<string, string>>;
 interface Importer {
   readonly args: readonly string[];
   readonly files: (chosen: Chosen) => Files;
+  /** The places whose text the user keeps in the clear, and that therefore stay readable. */
+  readonly readable?: readonly string[];
   readonly env?: (chosen: Chosen) => Readonly<Record<string, string>>;
 }
 
@@ -160,6 +162,7 @@ const IMPORTERS: Readonly<Record<string, Importer>> = {
   'talhelper, in patches': {
     args: ['talhelper', '.'],
     files: (chosen) => ({ 'talconfig.yaml': talconfig(patchesOf(chosen)) }),
+    readable: ['file', 'manifest'],
   },
   'talhelper, in the environment': {
     args: ['talhelper', '.'],
@@ -208,8 +211,11 @@ async function imported(name: string, chosen: Chosen) {
 
 it.each(Object.keys(IMPORTERS))('writes and says no secret: %s', async (name) => {
   await fc.assert(
-    fc.asyncProperty(secrets, async (chosen) => {
-      const { said, text } = await imported(name, chosen);
+    fc.asyncProperty(secrets, async (planted) => {
+      const { said, text } = await imported(name, planted);
+      const readable = IMPORTERS[name]?.readable ?? [];
+      const chosen = Object.fromEntries(Object.entries(planted).filter(([place]) => !readable.includes(place)));
+      for (const place of readable) expect(text).toContain(planted[place] ?? '');
 
       expect(said.code, said.stderr).toBe(text.includes('# Fix:') ? 1 : 0);
       expect(text).toContain('nodes:');

@@ -70,6 +70,11 @@ export async function importRunning(
   );
 }
 
+/** Resolves the variables of an imported file to the values that the import has extracted. */
+export function valuesIn(values: Readonly<Record<string, string>>): NonNullable<WorldOptions['secretOf']> {
+  return ({ path }) => values[path.join('.')] ?? '';
+}
+
 export interface Life extends Pick<WorldOptions, 'secretOf'> {
   /** The machine that joins, and the flags of `ichor add` besides its MAC. */
   readonly worker: Omit<ForeignMachine, 'name' | 'role'> & { readonly flags: readonly string[] };

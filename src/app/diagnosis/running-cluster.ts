@@ -9,7 +9,7 @@ import { Silences } from '../../observe/discovery/silences.ts';
 import { onceFor } from '../../base/once.ts';
 import { decodePem } from '../../secrets/bundle.ts';
 import { secretValuesOf } from '../../secrets/redact.ts';
-import { secretsOfDocuments } from '../../spec/import/secret-texts.ts';
+import { secretsOfDocuments } from '../../spec/import/hidden-values.ts';
 import { wantedIp, type Cluster } from '../../spec/model.ts';
 import { isTalosError } from '../../talos-api/errors.ts';
 import { TALOS_API_PORT, type TalosConnector, type TalosTarget } from '../../talos-api/port.ts';

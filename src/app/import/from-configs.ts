@@ -23,7 +23,7 @@ import { kernelArgumentNotes, machineImage } from '../../spec/import/machine-ima
 import type { ImportNote } from '../../spec/import/note.ts';
 import { withPatchFiles, type PatchFile } from '../../spec/import/patch-files.ts';
 import { remainingChanges, withPatches } from '../../spec/import/remainder.ts';
-import { secretsOfDocuments } from '../../spec/import/secret-texts.ts';
+import { secretsOfDocuments } from '../../spec/import/hidden-values.ts';
 import {
   resolvedVariables,
   exposedSecretNotes,
@@ -183,6 +183,7 @@ async function completeDraft(
     ...(input.secrets ?? []),
     ...(input.encryptedValues ?? []).flatMap(({ value = '' }) => (value.length > 7 ? [value] : [])),
     ...secretValuesOf(bundle),
+    ...referring.variables.flatMap(({ value = '', setting }) => (setting === undefined ? [] : value)),
     ...secretsOfDocuments(configs.flatMap(({ documents }) => documents.map(({ value }) => value))),
   ];
   const chain = chainInputOf(made, input, tools);
@@ -190,7 +191,7 @@ async function completeDraft(
     const values = withValuesInFiles(proposed, tools.readFile);
     const whole = withAddons(referring, values.addons, input.paths.variables);
     const factored = factorOutSharedValues(whole.draft);
-    const file = await writtenFiles(factored, values.files, input, { ...tools, secrets });
+    const file = await writtenFiles(factored, values.files, input, { ...tools, secrets, variables: whole.variables });
     return { ...file, addons: values.addons, draft: whole.draft, spec: factored, variables: whole.variables };
   });
   const compare = (loaded: Cluster) =>
@@ -308,7 +309,9 @@ async function draftWithoutConflictingKeys(
       if (remainder instanceof IchorError) throw remainder;
       return [node, remainder] as const;
     });
-    return { ...made, draft: withPatches(made.draft, new Map(all)) };
+    // Configs with kept patches were rendered by Ichor itself, from the user's own files.
+    const isForeign = configs.every(({ kept }) => kept === undefined);
+    return { ...made, draft: withPatches(made.draft, new Map(all), { isForeign }) };
   }
 }
 

@@ -10,7 +10,7 @@ import { isPublicFactory, parseInstallerImage } from '../../images/urls.ts';
 import type { ImportedImageKeys, MachineImage } from '../../spec/import/machine-image.ts';
 import { valueAt } from '../../spec/patch-facts.ts';
 import { textList, type PlainMap } from '../../spec/import/plain-yaml.ts';
-import { holdsSecret } from '../../spec/import/secret-texts.ts';
+import { holdsSecret } from '../../spec/import/hidden-values.ts';
 import { withoutUnsetKeys } from '../../spec/import/talhelper/devices.ts';
 import { VANILLA_SCHEMATIC_ID, type Schematic } from '../../talos/schematic/schematic.ts';
 import type { ImportNote } from '../../spec/import/note.ts';

@@ -1,11 +1,12 @@
 /** The result of an import, and validation of the generated cluster file. */
 import { IchorError, messageOf } from '../../base/errors.ts';
-import { loadConfigured } from '../../render/configured.ts';
+import { loadWithTexts } from '../../render/configured.ts';
 import { createRedactor } from '../../secrets/redact.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { ConfigDifference } from '../../spec/import/differences.ts';
 import { withFixComments } from '../../spec/import/fixes.ts';
 import type { ImportNote } from '../../spec/import/note.ts';
+import type { SecretVariable } from '../../spec/import/secret-variables.ts';
 import { hasErrors, type LoadResult } from '../../spec/load.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { withRenovateComments } from '../../spec/import/renovate-comments.ts';
@@ -36,6 +37,8 @@ export interface FileCheck {
   /** Reads a referenced file, given its path as written in the cluster file. */
   readonly readFile?: ((path: string) => string | undefined) | undefined;
   readonly secrets: readonly string[];
+  /** The variables of the file. Rules examine their texts, although no file has them yet. */
+  readonly variables?: readonly SecretVariable[];
   /** The imported files, for their Renovate comments. */
   readonly sources?: readonly ConfigFile[];
 }
@@ -59,6 +62,8 @@ export async function checkedFile(plain: string, check: FileCheck): Promise<Chec
 }
 
 export function redacted(findings: readonly Finding[], secrets: readonly string[]): readonly Finding[] {
+  if (findings.length === 0) return [];
+
   const { redactStrictly: redact } = createRedactor(secrets);
   return findings.map(({ message, hint, ...finding }) => ({
     ...finding,
@@ -67,12 +72,25 @@ export function redacted(findings: readonly Finding[], secrets: readonly string[
   }));
 }
 
-export function loadDraft(text: string, readFile: FileCheck['readFile']): Promise<LoadResult> {
-  return loadConfigured({ path: CLUSTER_FILE, readFile: (file) => (file === CLUSTER_FILE ? text : readFile?.(file)) });
+export function loadDraft(
+  text: string,
+  readFile: FileCheck['readFile'],
+  variables: readonly SecretVariable[] = [],
+): Promise<LoadResult> {
+  const texts = new Map(
+    variables.flatMap(({ name, value, setting }) =>
+      value === undefined || setting === undefined ? [] : [[name, value] as const],
+    ),
+  );
+
+  return loadWithTexts(
+    { path: CLUSTER_FILE, readFile: (file) => (file === CLUSTER_FILE ? text : readFile?.(file)) },
+    texts,
+  );
 }
 
-async function loadAndVerify(text: string, { verify, readFile }: FileCheck): Promise<LoadResult> {
-  const loaded = await loadDraft(text, readFile);
+async function loadAndVerify(text: string, { verify, readFile, variables }: FileCheck): Promise<LoadResult> {
+  const loaded = await loadDraft(text, readFile, variables);
   if (loaded.cluster === undefined || hasErrors(loaded.findings)) return loaded;
   return { ...loaded, findings: [...loaded.findings, ...(await verify(loaded.cluster))] };
 }

@@ -90,7 +90,7 @@ export async function refuseUnwritable(
 function bundleNote(missing: string | undefined): ImportNote {
   const reason =
     missing === undefined
-      ? 'the secrets are not in the cluster file; --secrets-to extracts them from the configs as a bundle'
+      ? 'the secrets are not in the cluster file; --secrets-to extracts them from the configs as a bundle, and encrypts the values of `variables` too'
       : `put the cluster’s own bundle at this path, because these configs lack some of its secrets: ${missing}`;
   return { kind: 'check', place: 'secrets', what: DEFAULT_SECRETS, reason };
 }

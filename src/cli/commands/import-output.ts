@@ -153,6 +153,7 @@ function summary(report: ImportReport, file: string | undefined): string {
     const some = notes.filter((note) => note.kind === kind && !isMovedComment(note));
     if (some.length > 0) lines.push('', `${TITLES[kind]}:`, ...noteLines(some));
   }
+  lines.push(...encryptedLines(notes));
   if (notCompared !== undefined) lines.push('', `Not compared with the old configs: ${notCompared}`);
   const changed = differences.filter(({ isSameMeaning }) => !isSameMeaning);
   if (changed.length > 0) lines.push('', 'Differs in the machine configs:', ...groupDifferenceLines(changed));
@@ -179,6 +180,22 @@ function summary(report: ImportReport, file: string | undefined): string {
       ...new Set(errors.map(errorLine)),
     );
   return lines.join('\n');
+}
+
+/** One line for each encrypted value, with its variable and its setting. */
+function encryptedLines(notes: readonly ImportNote[]): readonly string[] {
+  const encrypted = notes.filter(({ kind }) => kind === 'encrypted');
+  if (encrypted.length === 0) return [];
+
+  const rows = encrypted.map(({ place, what }) => ({ name: place.replace(/^variables\./, ''), what }));
+  const width = Math.max(...rows.map(({ name }) => name.length));
+
+  return [
+    '',
+    'Encrypted, since these values may hold secrets:',
+    ...rows.map(({ name, what }) => `  ${name.padEnd(width)}  ${what}`),
+    ...new Set(encrypted.map(({ reason }) => reason)),
+  ];
 }
 
 function errorLine({ rule, message, hint, where }: ImportReport['findings'][number]): string {

@@ -19,7 +19,7 @@ import { secretValuesOf } from '../../secrets/redact.ts';
 import { decryptSops, isSopsText } from '../../secrets/sops/file.ts';
 import { createSystemSources } from '../../secrets/system-sources.ts';
 import { configDifferences, type ConfigDifference } from '../../spec/import/differences.ts';
-import { secretsOfDocuments } from '../../spec/import/secret-texts.ts';
+import { secretsOfDocuments } from '../../spec/import/hidden-values.ts';
 import { resolvedVariables } from '../../spec/import/secret-variables.ts';
 import { migrateToDocuments } from '../../spec/import/talhelper/early-documents.ts';
 import { importTalhelper, installersOf, type TalhelperImport } from '../../spec/import/talhelper/import.ts';
@@ -32,7 +32,9 @@ import { samplesFor } from '../../spec/node-features.ts';
 import { VARIABLES } from '../../spec/patch-variables.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
 import type { IchorContext } from '../context.ts';
-import { endImport, clusterFileFolder, importTools, reportImport } from './import-output.ts';
+import { endImport, clusterFileFolder, importTools, refuseSecrets, reportImport } from './import-output.ts';
+import { canEncrypt, VARIABLES_FILE, writeVariables, type SecretsTarget } from './import-secret-files.ts';
+import { namedFileOf } from '../output.ts';
 import type { ImportTalhelperFlags } from './import.ts';
 import { renovateNotes } from '../../spec/import/renovate-comments.ts';
 import { readAs } from '../../app/project/other-files.ts';
@@ -45,12 +47,14 @@ export async function runImportTalhelper(
 ): Promise<void> {
   const file = findTalconfig(this, path);
   const folder = dirname(file);
+  const home = clusterFileFolder(this, flags, folder);
+  const target = { file: relative(this.cwd, resolve(home, VARIABLES_FILE)), age: undefined };
+  const variablesFile = (await mayWriteVariables(this, flags, target)) ? VARIABLES_FILE : undefined;
   const { project, sources } = await readAs(this.cwd, path, { what: 'a talconfig.yaml', kinds: ['talhelper'] }, () =>
-    openProject(this, flags, file),
+    openProject(this, flags, file, variablesFile),
   );
   refuseExisting(this, flags, sources);
   const bundle = await bundleOf(this, { project, folder });
-  const home = clusterFileFolder(this, flags, folder);
   const tools = importTools(this, flags, home);
   const found = await findSchematics(
     explainMissingValues(project, () => installersOf(project, bundle)),
@@ -67,13 +71,13 @@ export async function runImportTalhelper(
       relocated: (name) => pathFrom(home, resolve(folder, name)),
     }),
   );
-  const values = [...project.variables.secret, ...imported.variables].map(({ value = '' }) => value);
-  const secrets = [
-    ...secretValuesOf(bundle),
-    ...values.filter((value) => value.length > 7),
-    ...secretsOfDocuments([project.values]),
-  ];
-  const { text, findings, cluster, chainNotes } = await checkedWithChain(imported, { ...tools, secrets, sources });
+  const secrets = secretsToRedact({ project, imported, bundle });
+  const { text, findings, cluster, chainNotes } = await checkedWithChain(imported, {
+    ...tools,
+    secrets,
+    sources,
+    variables: imported.variables,
+  });
   if (cluster === undefined && project.unfilled !== undefined) throw project.unfilled;
   const old = findings.find(({ rule }) => rule === 'talos-too-old');
   const compared =
@@ -83,8 +87,35 @@ export async function runImportTalhelper(
         )
       : { differences: [], notCompared: old.message };
   const notes = [...imported.notes, ...found.notes, ...chainNotes, ...renovateNotes(text, sources)];
+  refuseSecrets(notes, flags);
+  await writeVariables(
+    this,
+    target,
+    imported.variables.filter((variable) => variable.file === VARIABLES_FILE),
+  );
   await reportImport(this, flags, await withChainFindings({ text, findings, ...compared, notes, secrets }, tools));
   endImport({ findings });
+}
+
+/** False if the cluster file is only printed, if no rule says whom to encrypt for, or if the file is there already. */
+async function mayWriteVariables(
+  context: IchorContext,
+  flags: ImportTalhelperFlags,
+  target: SecretsTarget,
+): Promise<boolean> {
+  if (namedFileOf(flags.to) === undefined || existsSync(resolve(context.cwd, target.file))) return false;
+
+  return canEncrypt(context, target);
+}
+
+function secretsToRedact({ project, imported, bundle }: ComparisonInput): readonly string[] {
+  const values = [...project.variables.secret, ...imported.variables].map(({ value = '' }) => value);
+
+  return [
+    ...secretValuesOf(bundle),
+    ...values.filter((value) => value.length > 7),
+    ...secretsOfDocuments([project.values]),
+  ];
 }
 
 /** The chain depends on what the machine configs leave out, so the file is first loaded without it. */
@@ -102,7 +133,12 @@ async function checkedWithChain({ text, spec }: TalhelperImport, tools: ImportTo
 }
 
 /** Also returns each file that was read, as it is stored. */
-async function openProject(context: IchorContext, flags: ImportTalhelperFlags, file: string) {
+async function openProject(
+  context: IchorContext,
+  flags: ImportTalhelperFlags,
+  file: string,
+  variablesFile: string | undefined,
+) {
   const texts = new Map<string, string>();
   const folder = dirname(file);
   const sources = createSystemSources({ folder, env: context.env, signal: context.signal });
@@ -124,6 +160,7 @@ async function openProject(context: IchorContext, flags: ImportTalhelperFlags, f
     file: basename(file),
     read,
     has,
+    variablesFile,
     env: context.env,
     ...(envFiles !== undefined && { envFiles }),
     ...(secretFiles !== undefined && { secretFiles: secretFiles.map((name) => pathFrom(folder, name)) }),

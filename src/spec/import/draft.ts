@@ -14,6 +14,8 @@ export interface DraftPatch {
    * If false, all are. If unset, all are except the values of `isOwn` variables.
    */
   readonly hasOwnVariables?: boolean;
+  /** The text comes from a node, a rendered config or a decrypted file. The user has not seen it in the clear, so its free texts are hidden. */
+  readonly isForeign?: boolean;
   /**
    * How widely the patch may be shared. `any-role`: all nodes, even of a role that the cluster lacks so far. `these`: only the nodes that have
    * it now. Default: a whole role, if all its nodes have the patch.

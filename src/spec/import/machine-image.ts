@@ -1,5 +1,5 @@
 /** The facts that an import has about a machine's image, and the resulting cluster file keys. */
-import { holdsSecret } from './secret-texts.ts';
+import { holdsSecret } from './hidden-values.ts';
 import { valueAt } from '../patch-facts.ts';
 import { effectiveConfigOf, legacyDocumentOf } from './config-keys.ts';
 import type { BootedFacts, MachineConfig } from './machine-configs.ts';

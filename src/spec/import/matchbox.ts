@@ -14,7 +14,7 @@ import type { ConfigFile, MachineFacts } from './machine-configs.ts';
 import type { ImportNote } from './note.ts';
 import { asText, textList } from './plain-yaml.ts';
 import type { PlainMap } from './plain-yaml.ts';
-import { holdsSecret, secretsOfDocuments } from './secret-texts.ts';
+import { holdsSecret, secretsOfDocuments } from './hidden-values.ts';
 import { freeNodeName, nodeNameOf } from './node-name.ts';
 import { specText } from './write-spec.ts';
 

@@ -13,7 +13,7 @@ import type { DraftNode } from './draft.ts';
 import { factorOutSharedValues } from './factored.ts';
 import type { ImportNote } from './note.ts';
 import type { PlainMap } from './plain-yaml.ts';
-import { secretsOfDocuments } from './secret-texts.ts';
+import { secretsOfDocuments } from './hidden-values.ts';
 import { sharedSubnet, withoutPrefix } from './subnet.ts';
 import { specText } from './write-spec.ts';
 import { clusterNameOf } from './cluster-name.ts';

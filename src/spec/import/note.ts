@@ -3,9 +3,9 @@
 export interface ImportNote {
   /**
    * `lost`: not imported. `changed`: imported with a different meaning. `secret`: an encrypted value is now in plaintext. `check`: imported,
-   * but needs review.
+   * but needs review. `encrypted`: a value is now in an encrypted file.
    */
-  readonly kind: 'lost' | 'changed' | 'secret' | 'check';
+  readonly kind: 'lost' | 'changed' | 'secret' | 'check' | 'encrypted';
   /** The location that the note is about, such as `talconfig.yaml: nodes[0].ignoreHostname`. */
   readonly place: string;
   readonly what: string;

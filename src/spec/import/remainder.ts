@@ -74,7 +74,11 @@ function withCard(original: readonly Document[], rendered: readonly Document[]):
 }
 
 /** `changes` is keyed by node. Changes shared by the same set of nodes become one patch, which can then move to a class or the cluster. */
-export function withPatches(draft: SpecDraft, changes: ReadonlyMap<string, readonly Change[]>): SpecDraft {
+export function withPatches(
+  draft: SpecDraft,
+  changes: ReadonlyMap<string, readonly Change[]>,
+  origin: Pick<DraftPatch, 'isForeign'> = {},
+): SpecDraft {
   const holders = new Map<string, DraftNode[]>();
   for (const node of draft.nodes)
     for (const text of (changes.get(node.name) ?? []).map(jsonText))
@@ -104,7 +108,7 @@ export function withPatches(draft: SpecDraft, changes: ReadonlyMap<string, reado
       const group = groups.get(key) ?? { reach: own, isOfRole, size: nodesWithChange.length, changes: [] };
       groups.set(key, { ...group, changes: [...group.changes, change] });
     }
-    return withGroups(node, [...groups.values()]);
+    return withGroups(node, [...groups.values()], origin);
   });
   return { ...draft, nodes };
 }
@@ -119,7 +123,7 @@ interface ChangeGroup {
 }
 
 /** Deletions come first, because a list is replaced by deleting it and setting it again. */
-function withGroups(node: DraftNode, groups: readonly ChangeGroup[]): DraftNode {
+function withGroups(node: DraftNode, groups: readonly ChangeGroup[], origin: Pick<DraftPatch, 'isForeign'>): DraftNode {
   const isDeletion = ({ changes }: ChangeGroup): number => Number(changes[0]?.kind === 'delete');
   const ordered = groups.toSorted(
     (left, right) =>
@@ -127,7 +131,11 @@ function withGroups(node: DraftNode, groups: readonly ChangeGroup[]): DraftNode 
   );
   const patchesIn = (some: readonly ChangeGroup[]): readonly DraftPatch[] =>
     some.flatMap(({ reach, changes }) =>
-      patchesOf(changes).map((fragment) => ({ text: patchYaml(fragment), ...(reach !== undefined && { reach }) })),
+      patchesOf(changes).map((fragment) => ({
+        text: patchYaml(fragment),
+        ...origin,
+        ...(reach !== undefined && { reach }),
+      })),
     );
   // The old project's patches come first, because the remaining changes were computed with those patches applied.
   if (node.patches.length > 0) return { ...node, patches: [...node.patches, ...patchesIn(ordered)] };

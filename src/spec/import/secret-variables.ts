@@ -2,13 +2,17 @@
  * Replaces secrets in imported patches with `${NAME}`, and declares their sources under `variables`. Secrets stay in plaintext only in keys
  * that accept no reference, such as addresses and names.
  */
-import { parseAllDocuments, visit } from 'yaml';
+import { isAlias, isScalar, parseAllDocuments, type Scalar } from 'yaml';
+import { isSecretVariable } from '../../base/secret-guesses.ts';
+import { settingLabel } from '../../talos/settings/setting.ts';
+import { visibilityOf } from '../../talos/settings/table.ts';
 import type { ResolvedFeature } from '../node-features.ts';
 import { VARIABLES } from '../patch-variables.ts';
 import { sameJson, type DraftPatch, type SpecDraft } from './draft.ts';
 import type { ImportNote } from './note.ts';
 import { plainDocuments, type PlainMap } from './plain-yaml.ts';
-import { secretTextsIn, type SecretText } from './secret-texts.ts';
+import { hiddenPartsOfClearValue, hiddenPartsOfForeignValue, type HiddenPart } from './hidden-values.ts';
+import { valuesOfPatch, type PatchValue } from './patch-values.ts';
 
 export interface SecretVariable {
   readonly name: string;
@@ -22,6 +26,8 @@ export interface SecretVariable {
   readonly reference?: PlainMap;
   /** True if the value belongs to a single field, so the same text elsewhere is a coincidence. */
   readonly isOwn?: boolean;
+  /** The setting from which the import took the value, as a message names it. */
+  readonly setting?: string;
 }
 
 export interface DraftWithReferences {
@@ -37,6 +43,8 @@ export interface KnownVariables {
   readonly nonSecret: readonly SecretVariable[];
   /** The encrypted file for new variables. If absent, they come from the environment. */
   readonly targetFile?: string;
+  /** The texts of decrypted files, which are hidden whole in whatever patch they stand. */
+  readonly decryptedTexts?: readonly string[];
 }
 
 /** Replaces secrets with variable references, creating a variable for each unknown secret. */
@@ -72,20 +80,23 @@ export function resolvedVariables(variables: readonly SecretVariable[]): Resolve
   };
 }
 
-/** The variables that the user has to provide from now on. */
+/** Lists the values that the import has encrypted, and those that the user has to provide from now on. */
 export function variableNotes(variables: readonly SecretVariable[]): readonly ImportNote[] {
-  return variables.flatMap(({ name, value, file, reference }) =>
-    file === undefined && reference === undefined && value !== undefined
-      ? [
-          {
-            kind: 'check',
-            place: `variables.${name}`,
-            what: 'a secret',
-            reason: `the value is not written into the cluster file: set ${name} in the environment, or refer to an encrypted file`,
-          },
-        ]
-      : [],
-  );
+  return variables.flatMap(({ name, value, file, reference, setting }): readonly ImportNote[] => {
+    const place = `variables.${name}`;
+
+    if (file !== undefined && setting !== undefined)
+      return [{ kind: 'encrypted', place, what: setting, reason: howToMakeReadable(file) }];
+
+    if (file !== undefined || reference !== undefined || value === undefined) return [];
+
+    const reason = `the value is not written into the cluster file: set ${name} in the environment, or refer to an encrypted file`;
+    return [{ kind: 'check', place, what: setting ?? 'a secret', reason }];
+  });
+}
+
+function howToMakeReadable(file: string): string {
+  return `To make a text readable, run \`ichor secrets decrypt ${file}\` in the cluster file’s folder, and check that the text has no secret. Then write it into its patch in place of \`\${NAME}\`, and remove NAME from \`variables\`.`;
 }
 
 /**
@@ -111,12 +122,17 @@ export function containsVariableValue(text: string, { value }: SecretVariable): 
 
 function patchWithReferences(patch: DraftPatch, node: string, names: VariableNames): DraftPatch {
   if (patch.reference !== undefined) return patch;
-  const text = withVariablesForSecrets(
-    patch.hasOwnVariables === true ? patch.text : names.replaceValues(patch.text, patch.hasOwnVariables === false),
-    node,
-    names,
-  );
+
+  const replaceKnown = (text: string): string =>
+    patch.hasOwnVariables === true ? text : names.replaceValues(text, patch.hasOwnVariables === false);
+
+  // A variable's value cannot refer to another variable, so texts that are hidden whole go first, with their real values.
+  const isHiddenWhole = patch.isForeign === true || names.hasDecryptedTexts;
+  const text = isHiddenWhole
+    ? replaceKnown(withVariablesForSecrets(patch, node, names))
+    : withVariablesForSecrets({ ...patch, text: replaceKnown(patch.text) }, node, names);
   names.recordUses(text);
+
   const { asWritten } = patch;
   if (asWritten !== undefined && sameJson(plainDocuments(text), plainDocuments(asWritten.text)))
     return { ...patch, text: asWritten.text, reference: asWritten.reference };
@@ -124,53 +140,79 @@ function patchWithReferences(patch: DraftPatch, node: string, names: VariableNam
 }
 
 /** Parses all scalars as strings, so that an all-digit passphrase is not read as a number. */
-function withVariablesForSecrets(text: string, node: string, names: VariableNames): string {
-  const documents = parseAllDocuments(text, { schema: 'failsafe', prettyErrors: false, uniqueKeys: false });
-  if ('empty' in documents || documents.some(({ errors }) => errors.length > 0)) return text;
+function withVariablesForSecrets(patch: DraftPatch, node: string, names: VariableNames): string {
+  const documents = parseAllDocuments(patch.text, { schema: 'failsafe', prettyErrors: false, uniqueKeys: false });
+  if ('empty' in documents || documents.some(({ errors }) => errors.length > 0)) return patch.text;
+
   let isChanged = false;
-  for (const document of documents) {
-    const secrets = new Map(secretTextsIn(document.toJS()).map((secret) => [secret.written, secret]));
-    if (secrets.size === 0) continue;
-    visit(document, {
-      Scalar: (key, scalar) => {
-        const secret = typeof scalar.value === 'string' && key !== 'key' ? secrets.get(scalar.value) : undefined;
-        if (secret === undefined) return;
-        scalar.value = textWithReferences(secret, node, names);
-        // Quote the reference, so that the value stays a string even if it looks like a number.
-        if (scalar.type === 'PLAIN') scalar.type = 'QUOTE_DOUBLE';
-        delete scalar.source;
-        isChanged = true;
-      },
-    });
-  }
-  return isChanged ? documents.map((document) => document.toString({ lineWidth: 0 })).join('') : text;
+
+  for (const document of documents)
+    for (const value of valuesOfPatch(document.toJS())) {
+      const found = document.getIn(value.steps, true);
+      const scalar = isAlias(found) ? found.resolve(document) : found;
+      if (!isScalar(scalar) || scalar.value !== value.text) continue;
+
+      const isForeign = names.isDecrypted(value.text) || (patch.isForeign === true && !isNumber(scalar, value));
+      const parts = isForeign
+        ? hiddenPartsOfForeignValue(value)
+        : [...hiddenPartsOfClearValue(value), ...names.secretsOfClearFiles(value.text)];
+      if (parts.length === 0) continue;
+
+      scalar.value = textWithReferences(value, parts, (part) => names.nameFor(part, node, value));
+      // Quote the reference, so that the value stays a string even if it looks like a number.
+      if (scalar.type === 'PLAIN') scalar.type = 'QUOTE_DOUBLE';
+      delete scalar.source;
+      isChanged = true;
+    }
+
+  return isChanged ? documents.map((document) => document.toString({ lineWidth: 0 })).join('') : patch.text;
 }
 
-function textWithReferences({ written, parts }: SecretText, node: string, names: VariableNames): string {
-  let text = written;
-  for (const part of parts.toSorted((left, right) => right.text.length - left.text.length))
-    text = text.replaceAll(part.text, () => `\${${names.nameFor(part.text, part.name, node)}}`);
-  return text;
+/** A quoted variable would turn a number into text. A rendered config quotes the digits of a password or of an environment variable. */
+function isNumber(scalar: Scalar, { text, setting }: PatchValue): boolean {
+  return scalar.type === 'PLAIN' && !Number.isNaN(Number(text)) && visibilityOf(setting) !== 'secret';
+}
+
+function textWithReferences(
+  { text }: PatchValue,
+  parts: readonly HiddenPart[],
+  nameOfPart: (part: HiddenPart) => string,
+): string {
+  const [longest, ...others] = parts.toSorted((left, right) => right.text.length - left.text.length);
+  if (longest === undefined) return text;
+
+  // The value of `NAME=value` may occur in NAME too, which must stay.
+  const isEnding = others.length === 0 && text.trimEnd().endsWith(`=${longest.text}`);
+  const start = isEnding ? text.lastIndexOf(longest.text) : 0;
+
+  let rest = text.slice(start);
+  for (const part of [longest, ...others]) rest = rest.replaceAll(part.text, () => `\${${nameOfPart(part)}}`);
+
+  return text.slice(0, start) + rest;
 }
 
 /** The minimum length of a variable value to search for in patches. Shorter values would match by coincidence. */
 const MIN_VALUE_LENGTH = 4;
 /** Values common to any config. Matching an environment variable with such a value proves nothing. */
-const COMMON_VALUE = /^(?:true|false|none|null|[\d.:/]+|[a-z]{1,7})$/;
+const COMMON_VALUE = /^(?:true|false|none|null|\d{1,7}|\d*[.:/][\d.:/]*|[a-z]{1,7})$/;
 
 class VariableNames {
   readonly #known: readonly SecretVariable[];
   readonly #nonSecret: readonly SecretVariable[];
   readonly #targetFile: string | undefined;
+  readonly #decryptedTexts: readonly string[];
+  /** The node or role whose value was the first to get each name. */
+  readonly #firstNodes = new Map<string, string>();
   readonly #used = new Map<string, SecretVariable>();
   /** Names that the patches already use as `${NAME}` for something else. */
   readonly #reservedNames: ReadonlySet<string>;
 
-  constructor({ secret, nonSecret, targetFile }: KnownVariables, written: ReadonlySet<string>) {
+  constructor({ secret, nonSecret, targetFile, decryptedTexts = [] }: KnownVariables, written: ReadonlySet<string>) {
     // Longest first, because one value may contain another.
     this.#known = secret.toSorted((left, right) => (right.value?.length ?? 0) - (left.value?.length ?? 0));
     this.#nonSecret = nonSecret;
     this.#targetFile = targetFile;
+    this.#decryptedTexts = decryptedTexts.map((text) => text.trim());
     this.#reservedNames = new Set([...written].filter((name) => !secret.some((variable) => variable.name === name)));
   }
 
@@ -182,7 +224,7 @@ class VariableNames {
         (!isOwn || isAny) &&
         value !== undefined &&
         value.length >= MIN_VALUE_LENGTH &&
-        (file !== undefined || !COMMON_VALUE.test(value))
+        (file !== undefined || isSecretVariable(name) || !COMMON_VALUE.test(value))
       )
         result = result.replaceAll(wordPattern(value), `\${${name}}`);
     return result;
@@ -193,13 +235,35 @@ class VariableNames {
       if (text.includes(`\${${variable.name}}`)) this.#used.set(variable.name, variable);
   }
 
-  nameFor(value: string, wanted: string, node: string): string {
-    const same = [...this.#known, ...this.#used.values(), ...this.#nonSecret].find(
-      (variable) => variable.value === value,
+  get hasDecryptedTexts(): boolean {
+    return this.#decryptedTexts.length > 0;
+  }
+
+  isDecrypted(text: string): boolean {
+    return this.#decryptedTexts.includes(text.trim());
+  }
+
+  /** The values in the text that came from variables such as `DB_PASSWORD`. Their file is not encrypted, but Git may ignore it. */
+  secretsOfClearFiles(text: string): readonly HiddenPart[] {
+    return this.#nonSecret.flatMap(({ name, value = '' }) =>
+      isSecretVariable(name) && value.length >= MIN_VALUE_LENGTH && wordPattern(value).test(text)
+        ? { text: value, name }
+        : [],
     );
-    const name = same?.name ?? this.#freeName(wanted, node);
-    this.#used.set(name, same ?? { name, value, ...(this.#targetFile !== undefined && { file: this.#targetFile }) });
-    return name;
+  }
+
+  nameFor({ text, name: wanted }: HiddenPart, node: string, { setting }: PatchValue): string {
+    const same = [...this.#known, ...this.#used.values(), ...this.#nonSecret].find(({ value }) => value === text);
+
+    const variable = same ?? {
+      name: this.#freeName(wanted, node),
+      value: text,
+      setting: settingLabel(setting),
+      ...(this.#targetFile !== undefined && { file: this.#targetFile }),
+    };
+    this.#used.set(variable.name, variable);
+
+    return variable.name;
   }
 
   used(): readonly SecretVariable[] {
@@ -211,7 +275,10 @@ class VariableNames {
       !this.#reservedNames.has(name) &&
       !this.#used.has(name) &&
       !this.#known.some((variable) => variable.name === name);
-    const own = node === '' ? wanted : `${wanted}_${node.replaceAll(/\W+/g, '_').toUpperCase()}`;
+    // The node's name tells apart the values of two nodes, and a number those of one.
+    const firstNode = this.#firstNodes.get(wanted) ?? (isFree(wanted) ? node : '');
+    this.#firstNodes.set(wanted, firstNode);
+    const own = node === '' || node === firstNode ? wanted : `${wanted}_${node.replaceAll(/\W+/g, '_').toUpperCase()}`;
     for (const name of [wanted, own]) if (isFree(name)) return name;
     for (let count = 2; ; count += 1) if (isFree(`${own}_${count}`)) return `${own}_${count}`;
   }

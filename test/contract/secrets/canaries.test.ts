@@ -106,6 +106,8 @@ describe.each(FORMS)('$name', (form) => {
     await life.applyFile(edited, '-o json');
     await life.inspectBriefly();
     await life.importAll();
+    const firstPlan = await cluster.run('plan -f imported/cluster/cluster.yaml');
+    expect(firstPlan.code, firstPlan.output).toBe(0);
 
     cluster.beginStage('removed values');
     cluster.writeClusterFile({});

@@ -50,7 +50,7 @@ function decodings(content: Buffer, depth = 0): readonly string[] {
 }
 
 /** Whether the rule of secrecy lets the canary appear for this audience. */
-export function mayAppear(canary: Canary, origin: Origin, { audience, isPrintedUnknowingly }: Sighting): boolean {
+function mayAppear(canary: Canary, origin: Origin, { audience, isPrintedUnknowingly }: Sighting): boolean {
   if (audience === 'cluster file') return isPublic(canary);
   if (NAMES.is(canary)) return true;
   if (origin === 'reference') return isPrintedUnknowingly === true && isPublic(canary);

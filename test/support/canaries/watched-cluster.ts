@@ -22,6 +22,8 @@ export interface Outage {
   readonly isWithoutKubernetes?: boolean;
   /** No reference can be resolved. */
   readonly isWithoutReferences?: boolean;
+  /** Ichor knows that the machines are simulated, and uses samples in place of references. */
+  readonly isRehearsal?: boolean;
 }
 
 export interface CommandOutcome {
@@ -112,7 +114,7 @@ export async function watchedCluster(talos: string) {
       simulation,
       folder,
       fetchImages,
-      looksReal: true,
+      looksReal: outage.isRehearsal !== true,
       isWithoutKubernetes: outage.isWithoutKubernetes,
       env: outage.isWithoutReferences === true ? {} : env,
       onRequest: (request) => void (outage.isWithoutKubernetes === true || requests.push(request)),

@@ -1,6 +1,7 @@
 /** Removes chart values that are secret or that a cluster file cannot express, and reports their names. */
 import { isRecord, type Fields } from '../../../base/record.ts';
-import { holdsSecret } from '../../../spec/import/secret-texts.ts';
+import { assignedCredentials } from '../../../secrets/credential-lines.ts';
+import { holdsSecret } from '../../../spec/import/hidden-values.ts';
 import type { AddonReading } from './reading.ts';
 import { isSecretVariable, isSecretWord, isSecretChartValue } from '../../../base/secret-guesses.ts';
 
@@ -77,6 +78,7 @@ function isSecret(name: string, value: unknown, known: KnownSecrets): boolean {
     (isSecretWord(key) ||
       isSecretChartValue(name, text) ||
       holdsSecret(text.replace(/^--/, '')) ||
+      assignedCredentials(text).length > 0 ||
       known.texts.some((part) => text === part || (part.length >= MIN_SUBSTRING_LENGTH && text.includes(part))))
   );
 }

@@ -49,8 +49,10 @@ export function patchWithReferences(
         return visit.BREAK;
       }
       const name = freeName(place.keys, (wanted) => isTaken(wanted) || variables.has(wanted));
-      variables.set(name, { name, value: String(scalar.value), file, key: place.keys.join('.'), isOwn: true });
-      scalar.value = `\${${name}}`;
+      // Ichor trims the value of a reference, so the space around a text stays in the patch.
+      const value = scalar.value.trim();
+      variables.set(name, { name, value, file, key: place.keys.join('.'), isOwn: true });
+      scalar.value = scalar.value.replace(value, () => `\${${name}}`);
       delete scalar.source;
     },
   });

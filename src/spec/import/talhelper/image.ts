@@ -7,7 +7,7 @@ import { isRecord, valueAt } from '../../patch-facts.ts';
 import type { ImportedImageKeys, MachineImage } from '../machine-image.ts';
 import { asText, textList } from '../plain-yaml.ts';
 import type { PlainMap } from '../plain-yaml.ts';
-import { holdsSecret } from '../secret-texts.ts';
+import { holdsSecret } from '../hidden-values.ts';
 import { withoutUnsetKeys } from './devices.ts';
 import { factoryOf, machineSpecOf, schematicOf } from './installer.ts';
 import type { Project, ProjectNode } from './project.ts';

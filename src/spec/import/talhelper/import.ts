@@ -104,8 +104,8 @@ export function importTalhelper(project: Project, tools: ImportTools): Talhelper
     },
   };
   const { draft, variables } = withReferences(withSentLiterals(plain, project, tools.bundle), {
+    ...project.variables,
     secret: secrets,
-    nonSecret: project.variables.nonSecret,
   });
   const patches = [draft.patches, ...draft.nodes.flatMap((node) => [node.sharedPatches, node.patches])].flat();
   const spec = factorOutSharedValues(draft);
@@ -307,11 +307,13 @@ function draftPatches(patches: readonly PatchSource[], tools: ImportTools): read
   return patches.flatMap((patch) => withoutInstaller(draftPatch(patch, tools)) ?? []);
 }
 
-function draftPatch({ text, referring, reference, asWritten, remarks }: PatchSource, tools: ImportTools): DraftPatch {
+function draftPatch(source: PatchSource, tools: ImportTools): DraftPatch {
+  const { text, referring, reference, asWritten, remarks, isForeign } = source;
   const patch = {
     text: referring ?? text,
     ...(referring !== undefined && { hasOwnVariables: true }),
     ...(remarks !== undefined && { remarks }),
+    ...(isForeign === true && { isForeign }),
   };
   if (needsSplitting(text)) return patch;
   if (asWritten !== undefined)

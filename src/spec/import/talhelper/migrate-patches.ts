@@ -111,6 +111,16 @@ class PatchMigrator {
 }
 
 /** Drops the file reference, because the file no longer matches the text. */
-function withText({ place, remarks }: PatchSource, text: string, referring: string | undefined): PatchSource {
-  return { text, place, ...(referring !== undefined && { referring }), ...(remarks !== undefined && { remarks }) };
+function withText(
+  { place, remarks, isForeign }: PatchSource,
+  text: string,
+  referring: string | undefined,
+): PatchSource {
+  return {
+    text,
+    place,
+    ...(isForeign === true && { isForeign }),
+    ...(referring !== undefined && { referring }),
+    ...(remarks !== undefined && { remarks }),
+  };
 }

@@ -22,6 +22,8 @@ export interface PatchSource {
   readonly place: string;
   /** The source file. Set if it could be referenced directly, except that it contains variables. */
   readonly asWritten?: { readonly reference: string; readonly text: string };
+  /** The text was decrypted, and its free texts go into the file of variables. */
+  readonly isForeign?: boolean;
   /** The raw text of an extra manifest, which is what talhelper uses. */
   readonly written?: string;
   /** The comments on the patch in talconfig.yaml. */
@@ -90,10 +92,18 @@ export class PatchReader {
       const file = await this.#requireFile(path, here);
       const text =
         skipEnvsubst === true ? file.text : this.#deps.variables.filled(withoutComments(file.text, path), here);
-      if (file.isSecret) this.#deps.variables.noteSecret(here, path);
+      if (file.isSecret) this.#keepEncrypted(text, here, path);
       entries.push({ ...rest, [field]: text });
     }
     return entries;
+  }
+
+  /** Without a file to encrypt it into, the text needs the user's consent. */
+  #keepEncrypted(text: string, place: string, path: string): void {
+    const { source, variables } = this.#deps;
+
+    if (source.variablesFile === undefined) variables.noteSecret(place, path);
+    else variables.decryptedTexts.push(text);
   }
 
   /** An empty text or a plain scalar is not a patch. */
@@ -123,7 +133,8 @@ export class PatchReader {
       reason:
         'it was converted to an equivalent strategic merge: Talos and talhelper reject JSON patches when a config has several documents',
     });
-    return { text, place: patch.place, ...(referring !== undefined && { referring }) };
+    const { isForeign = false } = patch;
+    return { text, place: patch.place, ...(isForeign && { isForeign }), ...(referring !== undefined && { referring }) };
   }
 
   /** Talos' loader also accepts a path without @. Variables are not substituted in such a file. */
@@ -160,8 +171,11 @@ export class PatchReader {
 
   #encryptedPatch(file: ProjectFile, path: string, place: string): PatchSource {
     const referring = this.#deps.variables.referringToFile(path, file);
-    if (referring === undefined) this.#deps.variables.noteSecret(place, path);
-    return { text: chompFinalBlockScalar(file.text), place: path, ...(referring !== undefined && { referring }) };
+    const patch = { text: chompFinalBlockScalar(file.text), place: path };
+    if (referring !== undefined) return { ...patch, referring };
+
+    this.#deps.variables.noteSecret(place, path);
+    return { ...patch, isForeign: this.#deps.source.variablesFile !== undefined };
   }
 
   /** Keeps the `${NAME}` form only if filling it in gives the same patch. A multi-line value may have added YAML structure. */

@@ -23,6 +23,9 @@ export class ProjectVariables {
   /** Files that cannot be decrypted with the available keys. */
   readonly #undecryptableFiles: string[] = [];
 
+  /** The texts of encrypted files that the project includes whole. */
+  readonly decryptedTexts: string[] = [];
+
   private constructor(notes: ImportNote[]) {
     this.#notes = notes;
   }

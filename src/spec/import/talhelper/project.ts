@@ -41,6 +41,8 @@ export interface ProjectSource {
   readonly has: (path: string) => Promise<boolean>;
   /** The process' environment, which talhelper reads too; `talenv` files win. */
   readonly env: Readonly<Record<string, string | undefined>>;
+  /** The encrypted file that the import may write, as the cluster file names it. */
+  readonly variablesFile?: string | undefined;
   /** The variable files, and the candidate secrets files (the last existing one wins). Both default to talhelper's names. */
   readonly envFiles?: readonly string[];
   readonly secretFiles?: readonly string[];
@@ -128,7 +130,12 @@ async function readProjectWithVariables(
     hasEncryptedSecrets: secrets !== undefined && (await source.read(secrets, true))?.isSecret === true,
     notes,
     unfilled: variables.unfilled(),
-    variables: { secret: variables.secrets(), nonSecret: variables.plaintextVariables() },
+    variables: {
+      secret: variables.secrets(),
+      nonSecret: variables.plaintextVariables(),
+      decryptedTexts: variables.decryptedTexts,
+      ...(source.variablesFile !== undefined && { targetFile: source.variablesFile }),
+    },
     comments: talconfig.comments,
   };
 }

@@ -98,8 +98,12 @@ export class TopfSecrets {
       if (isKey || typeof value !== 'string' || (keys.length === 1 && /^(apiVersion|kind|name)$/.test(keys.join())))
         continue;
       if (!VALS.test(value) && inTheClear.has(JSON.stringify([keys, value]))) continue;
-      const variable = this.#variableFor(value, keys);
-      setScalarValue(scalar, `\${${variable.name}}`);
+      // Ichor trims the value of a reference, so the space around a text stays in the patch.
+      const variable = this.#variableFor(value.trim(), keys);
+      setScalarValue(
+        scalar,
+        value.replace(value.trim(), () => `\${${variable.name}}`),
+      );
       if (variable.value === undefined)
         setScalarValue(plaintextScalars[index]?.scalar, secretPlaceholder(variable.name));
     }

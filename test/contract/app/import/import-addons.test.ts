@@ -18,7 +18,7 @@ import {
   secret,
   workload,
 } from '../../../support/foreign-addons.ts';
-import { importRunning } from '../../../support/imported-life.ts';
+import { valuesIn, importRunning } from '../../../support/imported-life.ts';
 import { saveWorld } from '../../../support/saved-world.ts';
 
 const FILE = `${fileOf({ controlPlanes: 1, cni: 'none' })}scheduling: true\n`;
@@ -81,7 +81,8 @@ async function imported(inside: OperatorWorld) {
   const report = notes.map(({ kind, what, reason }) => `${kind} ${what}: ${reason}`).join('\n');
   expect(findings).toEqual([]);
   expect(text + report + JSON.stringify(files)).not.toContain('hidden');
-  const world = await operatorWorld({ text, files }, { inside, confirmed });
+  const texts = Object.fromEntries(variables.map(({ name, value = '' }) => [name, value]));
+  const world = await operatorWorld({ text, files, texts }, { inside, confirmed, secretOf: valuesIn(texts) });
   const { plan } = await world.plan();
   expect([...plan.steps, ...plan.findings.filter(({ severity }) => severity === 'error')]).toEqual([]);
   const { network, gitops } = parse(text, (key, value) =>

@@ -15,7 +15,7 @@ import { encodeDocumentsFor } from '../../../../src/talos/documents-text.ts';
 import { schematicId } from '../../../../src/talos/schematic/schematic.ts';
 import { CommandFolder } from '../../../support/cli-in-process.ts';
 import { foreignBundle, foreignCluster, foreignSetup, type ForeignCluster } from '../../../support/foreign-cluster.ts';
-import { importInto, importRunning, live, writeFiles } from '../../../support/imported-life.ts';
+import { importInto, importRunning, live, valuesIn, writeFiles } from '../../../support/imported-life.ts';
 
 let folder: CommandFolder;
 beforeEach(() => void (folder = new CommandFolder()));
@@ -57,7 +57,11 @@ it(
     ]);
     writeFiles(folder, { 'state.json': { values: { root_module: { resources } } } });
 
-    const file = await imported(cluster, 'terraform', 'state.json', '--offline');
+    const secretFlags = ['--secrets-to', 'secrets.sops.yaml', '--own-key'];
+    const file = await imported(cluster, 'terraform', 'state.json', '--offline', ...secretFlags);
+    const secretOf = valuesIn(
+      parse((await folder.run(['secrets', 'decrypt', 'variables.sops.yaml'], { SOPS_AGE_KEY: AGE_KEY })).stdout),
+    );
 
     expect(file.network).toMatchObject({ vip: '10.0.128.10', cni: 'none', kubeProxy: false });
     expect(file.nodes['tiles-cp-1']).toMatchObject({ platform: 'nocloud', hardware: ['qemu'] });
@@ -67,7 +71,7 @@ it(
       mac: '84:47:09:00:00:03',
       flags: ['--class', 'worker', '--address', '10.0.128.52/24', '--disk', 'DISK500'],
     };
-    await live(folder, cluster, { worker, talos: 'v1.14.1', kubernetes: 'v1.37.0' });
+    await live(folder, cluster, { worker, secretOf, talos: 'v1.14.1', kubernetes: 'v1.37.0' });
   },
   LIFE_MS,
 );
@@ -102,7 +106,8 @@ it(
   async () => {
     const cluster = await foreignCluster(foreignSetup('2-meta'));
 
-    const { text, findings, bundle, files = [] } = await importRunning(cluster);
+    const { text, findings, bundle, variables, files = [] } = await importRunning(cluster);
+    const secretOf = valuesIn(Object.fromEntries(variables.map(({ name, value = '' }) => [name, value])));
 
     expect(findings).toEqual([]);
     expect(bundle).toEqual(cluster.bundle);
@@ -113,7 +118,7 @@ it(
       isVirtual: true,
       flags: ['--class', 'worker', '--address', '10.2.2.2', '--disk', 'DISK500'],
     };
-    await live(folder, cluster, { worker, talos: 'v1.12.11', kubernetes: 'v1.35.4' });
+    await live(folder, cluster, { worker, secretOf, talos: 'v1.12.11', kubernetes: 'v1.35.4' });
   },
   LIFE_MS,
 );
