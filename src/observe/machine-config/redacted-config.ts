@@ -8,6 +8,7 @@ import { patternOfRedacted, REDACTED, digestMark } from '../../secrets/redact.ts
 import { SECRET, type ValuePlace, isShownWhole } from '../../talos/settings/shown.ts';
 import { documentName } from '../../talos/config-values.ts';
 import type { Digest } from './digest.ts';
+import { EXTERNAL_MANIFEST_NAME } from '../../talos/settings/rows/manifests.ts';
 import { isWithinSetting, settingAt } from '../../talos/settings/setting.ts';
 
 /** What stands for a single value at its place. */
@@ -43,11 +44,17 @@ export function savedConfig(running: string, { wanted, digest, holdsSecret }: Sa
   return replaceValues(running, (place, value) => {
     const text = String(value);
     if (!isShownWhole(place, value)) return SECRET;
-    if (isShownWhole({ ...place, origin: 'node' }, value)) return value;
+    if (isPublic(place, value)) return value;
     if (holdsSecret(text)) return REDACTED;
 
     return ownTexts.has(text) ? ownTextMark(text) : digestMark(digest(text));
   });
+}
+
+function isPublic(place: ValuePlace, value: unknown): boolean {
+  if (EXTERNAL_MANIFEST_NAME.is(settingAt(place.document, place.keys))) return false;
+
+  return isShownWhole({ ...place, origin: 'node' }, value);
 }
 
 function ownTextMark(text: string): string {

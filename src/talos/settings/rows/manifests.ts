@@ -15,6 +15,8 @@ export const EXTRA_MANIFESTS = matchSettings(
   'cluster.extraManifestHeaders',
   'KubeExternalManifestConfig',
 );
+/** The migration to documents makes this name from the manifest's URL, so it is no more public than that. */
+export const EXTERNAL_MANIFEST_NAME = matchSettings('KubeExternalManifestConfig.name');
 export const MANIFESTS = anyOf(INLINE_MANIFESTS, EXTRA_MANIFESTS);
 
 export const MANIFEST_ROWS: readonly Row[] = [
