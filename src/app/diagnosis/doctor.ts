@@ -4,6 +4,8 @@ import { messageOf } from '../../base/errors.ts';
 import { withDeadline } from '../../base/system.ts';
 import type { Evidence } from '../../health/evidence.ts';
 import { gatherEvidence } from '../../health/gather/gather.ts';
+import { digestOfBundle } from '../../observe/machine-config/digest.ts';
+import { variablesInLogs } from '../../observe/observer/retired-variables.ts';
 import { decodePem } from '../../secrets/bundle.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
 import type { Host } from '../environment/host.ts';
@@ -77,6 +79,7 @@ export async function examine(
     });
     const basics = { ...evidence, podImage: probe.image };
     const gathered = await gatherEvidence(basics, { ...options, sessions: lifecycle.sessions }, host.signal);
+    await hideVariablesInLogs(host, gathered, bundle, lifecycle.sessions.kubernetes()?.objects);
     const costed = await withWipeCosts(gathered, observation, lifecycle.sessions.kubernetes(), host.signal);
     const traced = await withOrigins(costed, { cluster, bundle, sessions: lifecycle.sessions }, host.signal);
     return isDuringRun || !hasFile
@@ -84,6 +87,24 @@ export async function examine(
       : withChainItems(host, cluster, traced, lifecycle.sessions.kubernetes()?.objects);
   });
   return planCures(host, { cluster, environment, at, bundle, silences, isDuringRun }, examined);
+}
+
+/** Without the cluster's record, the redactor knows only the values that the file or a node's config has now. */
+async function hideVariablesInLogs(
+  { redactor, signal }: Host,
+  { nodes, kubernetes }: Evidence,
+  bundle: SecretsBundle,
+  objects: ObjectServer | undefined,
+): Promise<void> {
+  if (kubernetes === undefined || objects === undefined) return;
+
+  const lines = nodes.flatMap(({ logs = {} }) => Object.values(logs).flat()).map(({ text }) => text);
+  const found = await variablesInLogs(lines, objects, digestOfBundle(bundle), signal).catch(() => {
+    signal.throwIfAborted();
+    return [];
+  });
+
+  redactor.add(found);
 }
 
 interface Examined extends Examination {

@@ -9,7 +9,7 @@ import { createSocketKubernetesConnector } from '../../kubernetes/sockets.ts';
 import type { EventSink } from '../../lifecycle/core/index.ts';
 import { createLifecycle, type Lifecycle, type LifecycleDeps } from '../../lifecycle/lifecycle.ts';
 import { NodeSessions } from '../../observe/discovery/node-sessions.ts';
-import { createDigest } from '../../observe/machine-config/digest.ts';
+import { digestOfBundle } from '../../observe/machine-config/digest.ts';
 import { createOlderForms, renderAll, type OpenedSecrets } from '../../observe/machine-config/render-nodes.ts';
 import { mayHavePlainVar, sampleValues } from '../../spec/node-features.ts';
 import { defaultsOf } from '../../observe/machine-config/talos-defaults.ts';
@@ -123,7 +123,7 @@ export async function openLifecycle(host: Host, request: SessionRequest): Promis
     kubernetes,
     kubernetesCredentials: credentials.kubernetes,
     inspectServer: createServerInspector({ ...environment, caPem }),
-    digest: createDigest(bundle.ichor?.digestKey ?? bundle.cluster.secret),
+    digest: digestOfBundle(bundle),
     parallel: PARALLEL,
     minPauseMs: environment.minPauseMs,
     runId: Buffer.from(host.random.bytes(8)).toString('hex'),

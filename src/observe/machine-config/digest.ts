@@ -3,6 +3,7 @@
  * bundle, so everyone who works on the cluster gets the same digests.
  */
 import { createHmac, createSecretKey } from 'node:crypto';
+import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
 
 /** 32 hexadecimal digits. */
 export type Digest = (text: string) => string;
@@ -11,6 +12,11 @@ export function createDigest(key: Uint8Array | string): Digest {
   // Import the key once, instead of for every digest.
   const secret = createSecretKey(Buffer.from(key));
   return (text) => createHmac('sha256', secret).update(text).digest('hex').slice(0, 32);
+}
+
+/** A rotation of the cluster secret keeps the first one as the key, so that stored digests stay valid. */
+export function digestOfBundle(bundle: SecretsBundle): Digest {
+  return createDigest(bundle.ichor?.digestKey ?? bundle.cluster.secret);
 }
 
 /** JSON with sorted keys, so that equal values have equal text. */

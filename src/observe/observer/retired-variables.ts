@@ -97,9 +97,43 @@ function quotedValues(node: NodeObservation): readonly string[] {
 
 function markedParts(text: string, marks: ReadonlySet<string>, digest: Digest): readonly string[] {
   const parts: string[] = [];
-  for (const length of new Set([...marks].map((mark) => Number.parseInt(mark, 10))))
+  for (const length of lengthsOf(marks))
     for (let start = 0; start + length <= text.length; start += 1) parts.push(text.slice(start, start + length));
   return parts.filter((part) => marks.has(markOf(part, digest)));
+}
+
+/**
+ * The values of variables that these log lines quote, present or former. A log outlives an edit: Talos logs a search domain or a time server when
+ * it sets one. Logs are long, so only whole words and runs of words are compared.
+ */
+export async function variablesInLogs(
+  lines: readonly string[],
+  objects: ObjectServer,
+  digest: Digest,
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  const marks = new Set(await readMarks(objects, signal));
+  const lengths = lengthsOf(marks);
+  const candidates = new Set(lines.flatMap((line) => partsBetweenWords(line, lengths)));
+
+  return [...candidates].filter((part) => marks.has(markOf(part, digest)));
+}
+
+function partsBetweenWords(line: string, lengths: readonly number[]): readonly string[] {
+  if (lengths.length === 0) return [];
+
+  const isInsideWord = (index: number): boolean => index > 0 && /^[a-z\d]{2}$/i.test(line.slice(index - 1, index + 1));
+  const borders = new Set(
+    Array.from({ length: line.length + 1 }, (_, index) => index).filter((index) => !isInsideWord(index)),
+  );
+
+  return [...borders].flatMap((start) =>
+    lengths.filter((length) => borders.has(start + length)).map((length) => line.slice(start, start + length)),
+  );
+}
+
+function lengthsOf(marks: ReadonlySet<string>): readonly number[] {
+  return [...new Set([...marks].map((mark) => Number.parseInt(mark, 10)))];
 }
 
 function markOf(value: string, digest: Digest): string {

@@ -48,6 +48,6 @@ export const secretVariables: Scenario = {
 
     const all = [...outputs, lab.readFile('seen.json')].join('\n');
     expect(all).toContain('talos.<redacted>');
-    expect(all).not.toMatch(/canary\d/);
+    expect(all.match(/.{0,200}canary\d.{0,50}/g)).toBeNull();
   },
 };
