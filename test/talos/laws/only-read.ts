@@ -2,7 +2,8 @@
 
 export const ONLY_READ: readonly string[] = `
   BGPInstanceConfig BondConfig CRIBaseRuntimeSpecConfig ContainerConfig DHCPv4Config DHCPv6Config DiscoveryServiceConfig
-  DummyLinkConfig EventSinkConfig FilesystemScrubConfig FilesystemTrimConfig HCloudVIPConfig HTTPProbeConfig ImageCacheConfig
+  DummyLinkConfig EventSinkConfig ExtensionServiceConfig
+  FilesystemScrubConfig FilesystemTrimConfig HCloudVIPConfig HTTPProbeConfig ImageCacheConfig
   ImageVerificationConfig KernelModuleConfig KubeAPIServerCAConfig.acceptedCAs KubeAPIServerConfig.apiPort KubeAuthorizerConfig
   KubeClusterConfig KubeClusterConfig.endpoint KubeCredentialProviderConfig KubePrismConfig KubeServiceAccountConfig.accepted
   KubeServiceAccountConfig.issuer.issuerURL KubeSpanConfig KubeSpanEndpointsConfig KubeStaticPodConfig KubeTalosAPIAccessConfig
