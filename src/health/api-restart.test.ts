@@ -34,7 +34,12 @@ test.each([
   ['api-server-down', noApi],
 ])('%s means to wait just after a restart, and is a fault once it outlasts that', (rule, change) => {
   expect(diagnose(evidenceWith(apiRestart(23_000), change))).toMatchObject([
-    { rule: 'api-restarted', severity: 'warning', remedy: expect.stringMatching(/^Wait/), consequences: [{ rule }] },
+    {
+      rule: 'api-restarted',
+      severity: rule === 'api-server-down' ? 'error' : 'warning',
+      remedy: expect.stringMatching(/^Wait/),
+      consequences: [{ rule }],
+    },
   ]);
   expect(rulesOf(apiRestart(200_000), change)).toEqual([rule]);
 });

@@ -5,6 +5,7 @@ import {
   evidenceWith,
   facts,
   inside,
+  log,
   node,
   planes,
   pod,
@@ -257,6 +258,36 @@ test('the specific rule for a message is listed before the general rule', () => 
   const message = 'failed to pull image "a.test/b": 429 Too Many Requests';
 
   expect(explain(message).map(({ id }) => id)).toEqual(['registry-rate-limit', 'image-pull-fails']);
+});
+
+const starting = (name: string) => facts({ stage: { stage: 'booting' }, starts: { apid: NOW - 60_000 } }, name);
+const withoutApi = all(planes(starting), cluster({ kubernetes: undefined, whyNoKubernetes: 'ECONNREFUSED' }));
+
+test.each<[string, Change, boolean]>([
+  ['after a power cut', cluster({}), true],
+  ['while a run disrupts a worker', cluster({ run: { holder: 'apply', nodes: ['w-1'] } }), true],
+  ['while a run disrupts a control plane', cluster({ run: { holder: 'apply', nodes: ['cp-1'] } }), false],
+])('a Kubernetes API that is down %s is an error: %s', (_, change, isError) => {
+  const causes = diagnose(evidenceWith(withoutApi, change));
+
+  expect(causes.some(({ severity }) => severity === 'error')).toBe(isError);
+});
+
+test('a kubelet without an address outranks the boot, and explains the missing API', () => {
+  const noAddress = planes((name) =>
+    all(log('controller-runtime', 'WARN no suitable node IP found', 30_000, name), node({ lacksNodeIp: true }, name)),
+  );
+
+  expect(outline(withoutApi, noAddress)[0]).toEqual(['kubelet-without-address cp-1 cp-2 cp-3', 'api-server-down']);
+});
+
+test.each([
+  ['Unable to register node with API server', 'node-starting'],
+  ['"Error updating node status, will retry","err":"nodes \\"w-1\\" not found"', 'node-not-registered'],
+])('a booting node without a Node, whose kubelet logs %s, has the cause %s', (line, rule) => {
+  const [cause] = diagnose(evidenceWith(starting('w-1'), facts({ kubernetesNode: null }), log('kubelet', line)));
+
+  expect(cause?.rule).toBe(rule);
 });
 
 test("Talos' own cordon is normal while the node boots", () => {

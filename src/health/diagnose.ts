@@ -55,12 +55,21 @@ export interface Cause extends Fault {
 
 const MAX_EVIDENCE_LINES = 6;
 
+export interface DiagnosisOptions {
+  /** Where a setting is suspected, the remedy leaves the other guesses to `ichor doctor --verbose`. */
+  readonly isBrief?: boolean;
+}
+
 /** Returns errors before warnings, each in boot order. */
-export function diagnose(report: Evidence, rules: readonly Rule[] = RULES): readonly Cause[] {
+export function diagnose(
+  report: Evidence,
+  rules: readonly Rule[] = RULES,
+  { isBrief = false }: DiagnosisOptions = {},
+): readonly Cause[] {
   const evidence = upgradeEvidence(report);
   const roots = findRoots(evidence, rules);
   const problems = problemsAmong(roots);
-  const advise = adviseByOrigin(problems, evidence, (request) => evidence.plannedCures?.[cureKey(request)]);
+  const advise = adviseByOrigin(problems, evidence, (request) => evidence.plannedCures?.[cureKey(request)], isBrief);
   const causes = problems.map((group) => {
     const following = [...roots].flatMap(([one, root]) => (one !== root && group.includes(root) ? one : []));
     const advice = new Map(remediesOf(group).map((remedy) => [remedy, advise(group, remedy)]));
@@ -76,7 +85,33 @@ export function diagnose(report: Evidence, rules: readonly Rule[] = RULES): read
     .filter(({ rule, subject = '' }) => rule !== 'check-waits' || !restated.has(subject))
     .filter(({ rule, consequences }) => rule !== TRANSITIONS.boot || consequences.length > 0)
     .filter(({ rule, consequences }) => rule !== TRANSITIONS.restart || consequences.length + leaderless.length > 0)
+    .map((cause) => (hasFault ? cause : asOutage(cause, evidence)))
     .toSorted((left, right) => Number(left.severity === 'warning') - Number(right.severity === 'warning'));
+}
+
+/** A start explains why the Kubernetes API is down, but it is an outage all the same, unless a run has announced it. */
+function asOutage(cause: Cause, evidence: Evidence): Cause {
+  const isApiDown = cause.consequences.some(({ rule, nodes }) => rule === 'api-server-down' && nodes.length === 0);
+  if (!isApiDown || isGapAnnounced(evidence) || isFirstBringUp(evidence)) return cause;
+
+  return { ...cause, severity: 'error' };
+}
+
+function isGapAnnounced({ run, nodes }: Evidence): boolean {
+  if (run === undefined) return false;
+
+  const { nodes: disrupted } = run;
+  return disrupted === 'any' || nodes.some(({ name, isControlPlane }) => isControlPlane && disrupted.includes(name));
+}
+
+/** No control plane has had etcd yet. */
+function isFirstBringUp({ nodes }: Evidence): boolean {
+  return nodes
+    .filter(({ isControlPlane }) => isControlPlane)
+    .every(
+      ({ reached, facts }) =>
+        reached.kind === 'maintenance' || facts.stage?.stage === 'installing' || facts.etcd?.kind === 'none',
+    );
 }
 
 /** The faults that no other one explains. */

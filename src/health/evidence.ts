@@ -16,6 +16,7 @@ import type { MissingObject } from '../kubernetes/bootstrap-manifests.ts';
 import type { ObjectReadings, ProbeResult, UnavailableApi } from './object-evidence.ts';
 import type { VersionOwner } from '../kubernetes/version-owners.ts';
 import type { StorageState } from '../kubernetes/gates/storage.ts';
+import type { FailedTest } from './pod-probe/failure-record.ts';
 import type { PendingEdits } from './pending-edits.ts';
 import type { SecondArgoCd } from '../kubernetes/addons/second-argocd.ts';
 
@@ -195,6 +196,8 @@ export interface NodeReadings {
   readonly now: number;
   /** Keyed by source: `kernel`, `machined`, `controller-runtime`, or a service. */
   readonly logs: Readonly<Record<string, readonly LogLine[]>>;
+  /** Talos has logged that no address suits the kubelet, and still has none. */
+  readonly lacksNodeIp?: true;
   /** `names` has the kernel name first, then aliases. */
   readonly links: readonly { readonly names: readonly string[]; readonly mtu: number; readonly mac?: string }[];
   /** The ports of bonds that have no carrier: `eno2 of bond0`. */
@@ -307,6 +310,8 @@ export interface KubernetesEvidence extends Partial<ObjectReadings> {
     Partial<Pick<KubernetesNode, 'internalIps'>>)[];
   /** Pods that are neither ready nor completed. */
   readonly pods: readonly TroubledPod[];
+  /** The pod tests that failed after a change, and have not passed since. */
+  readonly failedTests?: readonly FailedTest[];
   /** Recent warning events. */
   readonly events: readonly WarningEvent[];
   /** The unapproved requests of kubelets that lack their serving certificate. */

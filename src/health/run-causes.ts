@@ -18,9 +18,11 @@ export interface RunCauses {
   readonly final: readonly FinalState[];
 }
 
+const BRIEF = { isBrief: true } as const;
+
 export function runCausesOf(evidence: Evidence): RunCauses {
-  const all = diagnose({ ...evidence, run: undefined }).filter(isObstacle);
-  const unusual = diagnose({ ...evidence, run: { holder: 'this run', nodes: 'any' } }).filter(isObstacle);
+  const all = diagnose({ ...evidence, run: undefined }, RULES, BRIEF).filter(isObstacle);
+  const unusual = diagnose({ ...evidence, run: { holder: 'this run', nodes: 'any' } }, RULES, BRIEF).filter(isObstacle);
   const final = all.flatMap((cause) => {
     const { finalFor } = RULES.find(({ id }) => id === cause.rule) ?? {};
     return evidence.nodes
@@ -44,9 +46,12 @@ const UNFINISHED_WORK = new Set([
 /** Storage holds up only the gate, whose wait quotes it. */
 const OF_STORAGE = new Set(['storage-unavailable', 'longhorn-disk-full']);
 
+/** A run waits for a start, and makes its own pod test. */
+const LEFT_TO_THE_RUN = new Set(['node-starting', 'api-restarted', 'pod-test-failed']);
+
 /** A failed check only repeats what the run waits for, unless it quotes a problem that a node reports. */
 export function isObstacle({ severity, rule, subject }: Cause): boolean {
-  if (UNFINISHED_WORK.has(rule) || OF_STORAGE.has(rule)) return false;
+  if (UNFINISHED_WORK.has(rule) || OF_STORAGE.has(rule) || LEFT_TO_THE_RUN.has(rule)) return false;
   return severity === 'error' && (rule !== 'check-fails' || subject === 'no-diagnostics');
 }
 

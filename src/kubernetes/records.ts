@@ -86,6 +86,13 @@ export const RECORDS = {
     holds: 'what the pod probe found before a change, so that any computer can finish the run; it counts for a day',
     removed: 'when a closing probe has passed',
   },
+  probeFailure: {
+    name: 'ichor-probe-failure',
+    on: 'ConfigMap',
+    version: 1,
+    holds: 'the tests of the pod probe that failed after a change, so that `ichor status` reports them',
+    removed: 'when any later pod probe passes them',
+  },
   lease: { name: 'ichor', on: 'Lease', version: 1, holds: 'the run that is changing the cluster', removed: BY_THE_RUN },
   writeTest: {
     name: 'ichor-write-test',

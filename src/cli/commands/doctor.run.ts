@@ -33,8 +33,8 @@ export async function runDoctor(this: IchorContext, flags: DoctorFlags, ...words
   if (words.length > 0) return explainText(this, flags, words.join(' '));
   const examined =
     flags.from === undefined
-      ? diagnoseAndRender(this, await gatherEvidence(this, flags))
-      : diagnoseReportFile(this, flags.from);
+      ? diagnoseAndRender(this, await gatherEvidence(this, flags), flags)
+      : diagnoseReportFile(this, flags.from, flags);
   const { evidence, causes, text, skipped } = examined;
   if (flags.output === 'json')
     printJson(this, {
@@ -63,21 +63,26 @@ async function gatherEvidence(given: IchorContext, flags: DoctorFlags): Promise<
 
 const MAX_BYTES = 256 * 2 ** 20;
 
-function diagnoseAndRender(context: IchorContext, evidence: Evidence) {
+function diagnoseAndRender(context: IchorContext, evidence: Evidence, { verbose }: DoctorFlags) {
   const causes = diagnose(evidence);
-  const text = renderDiagnosis(evidence, causes, stdoutColours(context));
+  const shown = verbose === true ? causes : diagnose(evidence, undefined, { isBrief: true });
+  const text = renderDiagnosis(evidence, shown, stdoutColours(context));
   return { evidence, causes, text, skipped: notExamined(evidence.sources, evidence.accessFlags === undefined) };
 }
 
 /** Diagnoses an untrusted report. It needs no deep validation: the rules are pure, so a wrong type can only make them throw. */
-function diagnoseReportFile(context: IchorContext, file: string): ReturnType<typeof diagnoseAndRender> {
+function diagnoseReportFile(
+  context: IchorContext,
+  file: string,
+  flags: DoctorFlags,
+): ReturnType<typeof diagnoseAndRender> {
   const hint = 'Write a report with `ichor doctor --report FILE`.';
   const report = parseJsonFile(readTextFile(resolve(context.cwd, file), file, MAX_BYTES), file, hint);
   refuseNewerFormat(report, file, 1);
   if (!isEvidence(report)) throw new IchorError('invalid-input', `${file} is not a doctor report`, { hint });
   try {
     // The report's plans are those of an earlier file and cluster.
-    return diagnoseAndRender(context, { ...report, plannedCures: undefined });
+    return diagnoseAndRender(context, { ...report, plannedCures: undefined }, flags);
   } catch (cause) {
     if (!(cause instanceof TypeError || cause instanceof RangeError)) throw cause;
     throw new IchorError('invalid-input', `${file} is a damaged report: a value is missing or has the wrong type`, {

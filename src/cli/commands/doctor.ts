@@ -52,6 +52,7 @@ export interface DoctorFlags extends FileFlags, TalosconfigFlags, OutputFlags, W
   readonly report?: string;
   readonly from?: string;
   readonly probe?: boolean;
+  readonly verbose?: boolean;
 }
 
 const cluster = buildCommand<DoctorFlags, string[], IchorContext>({
@@ -63,6 +64,12 @@ const cluster = buildCommand<DoctorFlags, string[], IchorContext>({
       probe: {
         kind: 'boolean',
         brief: 'Also test pod traffic, Services and DNS with short-lived pods',
+        optional: true,
+        withNegated: false,
+      },
+      verbose: {
+        kind: 'boolean',
+        brief: 'Also list the other ways to try where a setting is suspected',
         optional: true,
         withNegated: false,
       },

@@ -66,11 +66,22 @@ async function readLogs({ session, options, isContainer }: NodeSource): Promise<
   const logs = await Promise.all(all.map(async ([id, stream]) => [id, withTimestamps(await linesOf(stream))] as const));
   // Take the node's current time from the last API call in machined's log, which the doctor has just made.
   const now = logs.find(([id]) => id === 'machined')?.[1].findLast((line) => line.text.includes('[/'))?.at;
+  const hasWarned = logs.some(([, lines]) => lines.some((line) => line.text.includes('no suitable node IP found')));
+  const lacksNodeIp = hasWarned && (await readAll(session, nodeIpKind, options)).length === 0;
+
   return {
+    ...(lacksNodeIp && { lacksNodeIp }),
     logs: Object.fromEntries(logs.map(([id, lines]) => [id, notableLines(id, withoutRecovered(lines, now))])),
     ...optional('now', now === 0 ? undefined : now),
   };
 }
+
+const nodeIpKind = defineKind({
+  namespace: 'k8s',
+  type: 'NodeIPs.kubernetes.talos.dev',
+  schema: z.object({ addresses: texts }),
+  map: (spec) => spec,
+});
 
 async function linesOf(stream: AsyncIterable<string>): Promise<readonly string[]> {
   const lines: string[] = [];

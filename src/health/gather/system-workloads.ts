@@ -6,6 +6,7 @@ import { textAt } from '../../talos/effective/accessors.ts';
 import { readDnsPlacement } from '../dns-placement.ts';
 import type { KubernetesEvidence } from '../evidence.ts';
 import type { UnavailableApi } from '../object-evidence.ts';
+import { readFailedTests } from '../pod-probe/failure-record.ts';
 import { readHeldPods } from './held-pods.ts';
 import { conditionOf, timeAt } from './object-fields.ts';
 import { readWorkloads } from './workloads.ts';
@@ -42,7 +43,7 @@ const namespace = 'kube-system';
 /** Leaves pods, events and budgets empty, since they belong to a separate source. */
 export async function readSystemWorkloads(source: KubernetesReading, dns?: ClusterDns): Promise<KubernetesEvidence> {
   const { session, signal } = source;
-  const [nodes, requests, deployments, daemonSets, apis, found, storage] = await Promise.all([
+  const [nodes, requests, deployments, daemonSets, apis, found, storage, recorded] = await Promise.all([
     emptyOnFailure(source, 'Nodes', session.nodes({ signal })),
     emptyOnFailure(source, 'certificatesigningrequests', readAwaitedCertificates(session, signal, source.silentNodes)),
     emptyOnFailure(source, 'deployments', session.deployments({ namespace }, { signal })),
@@ -52,7 +53,9 @@ export async function readSystemWorkloads(source: KubernetesReading, dns?: Clust
     listAll(source, 'apiregistration.k8s.io/v1', 'apiservices'),
     readWorkloads(session.objects, signal, dns).catch((reason: unknown) => void source.onUnread('workloads', reason)),
     readStorage(session.objects, { signal }).catch((reason: unknown) => void source.onUnread('storage', reason)),
+    emptyOnFailure(source, 'the last pod test', readFailedTests(session.objects, signal)),
   ]);
+  const failedTests = recorded.filter(({ node }) => nodes.some(({ name }) => name === node));
   const { servers, ...workloads } = found ?? { servers: [] };
   const dnsPlacement = await readDnsPlacement(session.objects, servers, nodes, signal).catch(
     (reason: unknown) => void source.onUnread('DNS pods', reason),
@@ -71,6 +74,7 @@ export async function readSystemWorkloads(source: KubernetesReading, dns?: Clust
     ...workloads,
     ...optional('dnsPlacement', dnsPlacement),
     ...optional('storage', storage),
+    ...(failedTests.length > 0 && { failedTests }),
     ...(await readHeldPods(source, nodes)),
     pods: [],
     events: [],

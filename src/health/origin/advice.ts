@@ -32,12 +32,14 @@ interface Traced extends Trace {
   readonly findPlan: FindPlan;
   /** The work for the cluster's other errors. One run does it all, since a run that leaves a fault may wait for the cluster to be healthy. */
   readonly elsewhere: Work;
+  readonly isBrief: boolean;
 }
 
 export function adviseByOrigin(
   problems: readonly Problem[],
   evidence: Evidence,
   findPlan: FindPlan,
+  isBrief = false,
 ): (problem: Problem, remedy: Remedy) => Remedy {
   const traces = new Map(problems.map((problem) => [problem, trace(problem, evidence)]));
   return (problem, remedy) => {
@@ -47,7 +49,9 @@ export function adviseByOrigin(
       edited: others.flatMap(({ drifted, written, isQuoted }) => (drifted.length === 0 && isQuoted ? written : [])),
     };
     const own = traces.get(problem);
-    return own === undefined ? remedy : advise([remedy].flat(), { ...own, problem, evidence, findPlan, elsewhere });
+    return own === undefined
+      ? remedy
+      : advise([remedy].flat(), { ...own, problem, evidence, findPlan, elsewhere, isBrief });
   };
 }
 
@@ -86,8 +90,14 @@ function advise(remedy: Parts, traced: Traced): Parts {
       { ...conditional('ichor apply'), confirm: ['sync:manifests'] },
       '. No run deletes the object.',
     ];
-  const renewal = traced.isQuoted ? [] : renewalOf(problem, traced.evidence);
-  return [...(hasFile ? withUnknownOrigin(general, remedy, traced) : general), ...renewal];
+  return [...(hasFile ? withUnknownOrigin(general, remedy, traced) : general), ...otherGuesses(traced)];
+}
+
+function otherGuesses({ problem, evidence, written, isQuoted, isBrief }: Traced): Parts {
+  const renewal = isQuoted ? [] : renewalOf(problem, evidence);
+  if (!isBrief || written.length === 0 || renewal.length === 0) return renewal;
+
+  return [' If that is not the cause, ', inspect('ichor doctor --verbose'), ' lists other ways.'];
 }
 
 function forDrift(traced: Traced): Parts {

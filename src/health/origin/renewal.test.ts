@@ -32,3 +32,18 @@ test.each<[string, Change, RegExp, RegExp]>([
   expect(cause?.remedy).not.toMatch(unsaid);
   expect(cause?.commands?.map(({ role }) => role)).not.toContain('cure');
 });
+
+test.each([
+  { isBrief: true, isSuspected: true, listsWays: false },
+  { isBrief: true, isSuspected: false, listsWays: true },
+  { isBrief: false, isSuspected: true, listsWays: true },
+])('the ways to renew give way to a suspected setting: %o', ({ isBrief, isSuspected, listsWays }) => {
+  const settings = isSuspected ? [{ document: 'KubeAuthenticationConfig', path: '', where: 'cluster.yaml:22' }] : [];
+  const evidence = evidenceWith(crash('kube-apiserver', 'cp-1'), inside('wanted', { settings }, 'cp-1'));
+
+  const [{ remedy = '' } = {}] = diagnose(evidence, undefined, { isBrief });
+
+  expect(remedy.includes('cluster.yaml:22')).toBe(isSuspected);
+  expect(remedy.includes('ichor reboot cp-1')).toBe(listsWays);
+  expect(remedy.includes('ichor doctor --verbose')).toBe(!listsWays);
+});

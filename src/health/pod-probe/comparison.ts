@@ -59,7 +59,7 @@ function describe(test: string): string {
 
 const MAX_FAULTS = 3;
 
-export function faultsText(faults: readonly ProbeFault[]): string {
+export function faultsText(faults: readonly Pick<ProbeFault, 'node' | 'what'>[]): string {
   const texts = [...groupBy(faults, ({ what }) => what)].map(
     ([what, alike]) => `pods on ${nodeNames(alike.map(({ node }) => node))} cannot ${what}`,
   );

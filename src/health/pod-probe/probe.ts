@@ -1,6 +1,7 @@
 /** The pod probe: a server pod and a client pod on each node test the pod network, Services and DNS. */
 import { textAt } from '../../talos/effective/accessors.ts';
 import type { ProbeResult } from '../object-evidence.ts';
+import { forgetPassedTests } from './failure-record.ts';
 import { clientPod, serverPod, serverService } from './manifests.ts';
 import type { ProbeObjects } from './objects.ts';
 import {
@@ -22,9 +23,16 @@ export interface Probe extends ProbeSetting {
   readonly isOnlyForPods?: boolean;
 }
 
-/** Returns a result for each node. Rejects only when aborted. */
-export function runProbe(probe: Probe): Promise<readonly ProbeResult[]> {
-  return withProbeObjects(probe, probe.nodes, (objects) => runNetworkTests(probe, objects));
+/** Returns a result for each node, and forgets the recorded failures that have ended. Rejects only when aborted. */
+export async function runProbe(probe: Probe): Promise<readonly ProbeResult[]> {
+  const { server, signal } = probe;
+  const results = await withProbeObjects(probe, probe.nodes, (objects) => runNetworkTests(probe, objects));
+
+  // A record that stays only makes `status` ask for another test.
+  if (probe.isOnlyForPods !== true)
+    await forgetPassedTests(server, results, signal).catch(() => signal.throwIfAborted());
+
+  return results;
 }
 
 async function runNetworkTests(probe: Probe, objects: ProbeObjects): Promise<readonly ProbeResult[]> {

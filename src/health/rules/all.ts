@@ -83,6 +83,7 @@ import { drainBlocked } from './kubernetes/drain-blocked.ts';
 import { kubeletBadSetting } from './kubernetes/kubelet-bad-setting.ts';
 import { kubeletCrashes } from './kubernetes/kubelet-crashes.ts';
 import { kubeletStopped } from './kubernetes/kubelet-stopped.ts';
+import { kubeletWithoutAddress } from './kubernetes/kubelet-without-address.ts';
 import { kubeletsDiffer } from './kubernetes/kubelets-differ.ts';
 import { kubernetesVersionRefused } from './kubernetes/kubernetes-version-refused.ts';
 import { labelRefused } from './kubernetes/label-refused.ts';
@@ -253,6 +254,7 @@ export const RULES: readonly Rule[] = [
   etcdOnlyMember,
   snapshotWithoutHash,
   kubeletBadSetting,
+  kubeletWithoutAddress,
   kubeletStopped,
   kubeletCrashes,
   controlPlaneBadArgument,

@@ -36,6 +36,7 @@ import { podTrafficFails } from './traffic/pod-traffic-fails.ts';
 import { podTransfersStall } from './traffic/pod-transfers-stall.ts';
 import { serviceTrafficFails } from './traffic/service-traffic-fails.ts';
 import { podDnsFails } from './traffic/pod-dns-fails.ts';
+import { podTestFailed } from './traffic/pod-test-failed.ts';
 import { upstreamDnsFails } from './traffic/upstream-dns-fails.ts';
 import { allNodesTainted } from './kubernetes/all-nodes-tainted.ts';
 import { noClusterDns } from './objects/no-cluster-dns.ts';
@@ -97,6 +98,7 @@ export const CLUSTER_SERVICE_RULES: readonly Rule[] = [
   podTransfersStall,
   serviceTrafficFails,
   podDnsFails,
+  podTestFailed,
   upstreamDnsFails,
   nicHangs,
   kernelRepeatsError,

@@ -194,6 +194,12 @@ const CASES: Readonly<Record<string, readonly Change[]>> = {
   'etcd-bad-argument': refuses('etcd', 'flag provided but not defined: -quota'),
   'etcd-crashes': crashes('etcd'),
   'kubelet-bad-setting': refuses('kubelet', 'failed to parse kubelet flag: unknown flag: --pods'),
+  'kubelet-without-address': both(
+    (ageMs) => all(log('controller-runtime', 'WARN no suitable node IP found', ageMs), node({ lacksNodeIp: true })),
+    HOUR,
+    1_000,
+  ),
+  'pod-test-failed': both((failedTests) => kube({ failedTests }), [{ node: 'w-1', what: 'reach a new Service' }], []),
   'kubelet-stopped': both(
     (state) => service('kubelet', state, 'cannot delete running task kubelet'),
     'Failed',

@@ -20,6 +20,20 @@ export function fatalLine(
   return lines.findLast((line) => FATAL.test(line));
 }
 
+/** klog writes a value of several lines as `key=<`, the lines with a tab before each, and ` >`. Such an entry becomes one line. */
+export function logEntries(lines: readonly string[]): readonly string[] {
+  const entries: string[] = [];
+  let isOpen = false;
+
+  for (const line of lines) {
+    const continues: boolean = isOpen && /^(\t| ?>)/.test(line);
+    entries.push(continues ? `${entries.pop()} ${line.trim()}` : line);
+    isOpen = line.trimEnd().endsWith('=<') || (continues && line.startsWith('\t'));
+  }
+
+  return entries;
+}
+
 /** A long line loses its start, which here says what it is. */
 export function condenseFatal(line: string): string {
   const text = condenseMessage(line);

@@ -2,7 +2,7 @@
 import * as z from 'zod';
 import { count, defineKind, readAll, text } from '../../talos-api/resources/kind.ts';
 import { serviceStartTime } from './service-start.ts';
-import { condenseFatal, fatalLine } from './fatal-line.ts';
+import { condenseFatal, fatalLine, logEntries } from './fatal-line.ts';
 import { readKubeletLog } from './kubelet-log.ts';
 import { condenseMessage, readLog, type NodeProblem, type ProblemSource } from './problem.ts';
 import { parseRefusal } from './refused-setting.ts';
@@ -127,7 +127,7 @@ async function lastLines(source: ProblemSource, pod: string): Promise<readonly s
   const [lines = []] = logs.toSorted((a, b) => endOf(b) - endOf(a));
   // Strip the timestamp and stream name that the container runtime puts before each line.
   const messages = lines.map((line) => line.replace(/^\S+ std(out|err) [FP] ?/, ''));
-  return messages.filter((line) => condenseMessage(line) !== '');
+  return logEntries(messages).filter((line) => condenseMessage(line) !== '');
 }
 
 function endOf(log: readonly string[]): number {

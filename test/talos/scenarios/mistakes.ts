@@ -97,6 +97,14 @@ export const correctionWithoutApi: Scenario = {
     await lab.machines.stop('cp-1');
     await lab.machines.start('cp-1');
 
+    const codes = new Set<number>();
+    await lab.eventually(async () => {
+      const { code, text } = await lab.start('doctor').ended;
+      codes.add(code);
+      expect(text).toContain('kubelet-without-address');
+    });
+    expect([...codes]).toEqual([3]);
+
     lab.write(good);
     await lab.ichor('apply --yes');
   },

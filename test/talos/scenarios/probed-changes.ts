@@ -28,8 +28,14 @@ export const wrongClusterDns: Scenario = {
     expect(await other.says(broken)).toBe(true);
     expect((await other.stop()).text).not.toContain('DNS before the change');
 
+    await lab.ichor('apply --yes', 3);
+    const { text } = await lab.ichor('status', 3);
+    expect(text).toContain('ichor doctor --probe');
+    expect(text).not.toContain('ichor reboot');
+
     lab.write(base);
     expect((await lab.ichor('apply --yes')).text).toMatch(/step-done: pod traffic, Services and DNS work/);
+    await lab.ichor('status');
   },
 };
 

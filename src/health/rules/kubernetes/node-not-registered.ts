@@ -3,6 +3,9 @@ import { lastQuotedLines, logOf, onNodes } from '../../search.ts';
 import { conditional, inspect } from '../../remedy.ts';
 import { kubeletArgs, kubeletConfig } from '../settings.ts';
 
+/** The kubelet updates its Node only after it has registered, so no boot explains this line. */
+const NODE_DELETED = /Error updating node status.* not found/;
+
 export const nodeNotRegistered: Rule = {
   id: 'node-not-registered',
   component: 'node',
@@ -43,6 +46,7 @@ export const nodeNotRegistered: Rule = {
     (node) =>
       node.facts.kubernetesNode === null && {
         evidence: ['the API server answers, but does not list the Node', ...lastQuotedLines(logOf(node, 'kubelet'), 1)],
+        ...(logOf(node, 'kubelet').some((line) => NODE_DELETED.test(line)) && { normalDuring: ['run'] }),
       },
   ),
 };

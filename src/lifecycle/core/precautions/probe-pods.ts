@@ -4,6 +4,7 @@ import { nodeNames } from '../../../base/node-names.ts';
 import { monotonic, sleep } from '../../../base/system.ts';
 import type { ProbeResult } from '../../../health/object-evidence.ts';
 import { faultsText, probeFaults, type ProbeFault } from '../../../health/pod-probe/comparison.ts';
+import { recordFailedTests } from '../../../health/pod-probe/failure-record.ts';
 import { runProbe } from '../../../health/pod-probe/probe.ts';
 import { NO_OUTCOME } from '../step/outcome.ts';
 import { probeSetting, readyNodes } from '../step/probe-setting.ts';
@@ -121,6 +122,7 @@ async function probeAfter(args: ProbeArguments, context: StepContext, memory: Pr
   if (mayImprove && args.mayDefer === true)
     return { kind: 'accepted', evidence: `${evidence}; the test is repeated when all changes are done` };
   const broken = faults.filter(({ history }) => mustPass || history === 'broke');
+  await recordFailure(broken, context);
   if (broken.length > 0)
     throw new IchorError(
       'failed',
@@ -133,6 +135,14 @@ async function probeAfter(args: ProbeArguments, context: StepContext, memory: Pr
   const isClean = faults.length === 0 && results.length > 0 && testedNodes(results).length === results.length;
   if (!isClean && when === 'after') report(`${evidence}. ${adviceOn(faults)}`, 'notice');
   return { kind: 'accepted', evidence };
+}
+
+/** A record that cannot be written must not hide the failure itself. */
+async function recordFailure(broken: readonly ProbeFault[], context: StepContext): Promise<void> {
+  const server = probeSetting(context)?.server;
+  if (server === undefined || broken.length === 0) return;
+
+  await recordFailedTests(server, broken, context.signal).catch(() => context.signal.throwIfAborted());
 }
 
 async function lastingCause(

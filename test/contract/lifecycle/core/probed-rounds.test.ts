@@ -57,6 +57,22 @@ test('a change that breaks the canary reaches no other node, in later runs eithe
   expect(await (await next(run, `${BASE}${CANARY}`)).apply()).toMatchObject({ exit: 0 });
 });
 
+test('`status` reports a failed pod test and advises no reboot, until a later test passes', async () => {
+  const run = await edited(`${BASE}${WRONG_DNS}`, {}, threeNodes);
+  expect(await run.apply()).toMatchObject(BROKE);
+
+  const { causes } = await run.status();
+  expect(causes).toMatchObject([
+    { rule: 'no-cluster-dns' },
+    { rule: 'pod-test-failed', fails: 'status', remedy: expect.stringContaining('ichor doctor --probe') },
+    { rule: 'setting-stays', commands: [] },
+  ]);
+
+  const corrected = await next(run, BASE);
+  expect(await corrected.apply()).toMatchObject({ exit: 0 });
+  expect((await corrected.status()).causes.filter(({ severity }) => severity === 'error')).toEqual([]);
+});
+
 test('the correction of a fault on all nodes gets past the canary', async () => {
   const run = await edited(`${BASE}${WRONG_DNS}`, {}, threeNodes);
   expect(await run.apply()).toMatchObject(BROKE);

@@ -1,0 +1,26 @@
+import { conditional } from '../../remedy.ts';
+import type { Rule } from '../../rule.ts';
+import { ipsOf, lastQuotedLines, onNodes } from '../../search.ts';
+import { NODE_IP } from '../settings.ts';
+
+/** A node that boots has no address to choose until DHCP has answered. */
+const SETTLED_MS = 15_000;
+
+export const kubeletWithoutAddress: Rule = {
+  id: 'kubelet-without-address',
+  component: 'kubelet',
+  follows: ['link'],
+  reads: ['logs'],
+  restates: ['kubelet-healthy'],
+  title: 'Talos finds no address for the kubelet, and does not start it',
+  why: "None of the node's addresses is in `nodeIP.validSubnets`. Talos also leaves out the addresses in the pod and Service subnets.",
+  settings: NODE_IP,
+  remedy: ["Make the subnets fit one of the node's addresses, and run ", conditional('ichor apply'), '.'],
+  texts: { talos: ['no suitable node IP found'] },
+  find: onNodes((node, { at }, matches) => {
+    const line = node.logs?.['controller-runtime']?.findLast(({ text }) => matches(text));
+    if (node.lacksNodeIp !== true || line === undefined || (node.now ?? at) - line.at < SETTLED_MS) return false;
+
+    return { evidence: [...lastQuotedLines([line.text]), `its addresses are ${ipsOf(node).join(', ')}`] };
+  }),
+};

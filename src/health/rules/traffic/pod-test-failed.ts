@@ -1,0 +1,26 @@
+import { faultsText } from '../../pod-probe/comparison.ts';
+import { inspect } from '../../remedy.ts';
+import { COMPONENTS, type Rule } from '../../rule.ts';
+import { onCluster } from '../../search.ts';
+
+export const podTestFailed: Rule = {
+  id: 'pod-test-failed',
+  component: 'lookups',
+  follows: COMPONENTS.slice(COMPONENTS.indexOf('machine'), COMPONENTS.indexOf('lookups') + 1),
+  reads: ['system-workloads'],
+  fails: 'status',
+  normalDuring: ['run'],
+  title: 'The pod test after a change has failed',
+  why: 'Pods that were started before the change may still work, so the other checks can pass. No test has passed since.',
+  remedy: [inspect('ichor doctor --probe'), ' repeats the test and looks for the cause. A test that passes ends this.'],
+  find: onCluster(({ kubernetes, probe, sources }) => {
+    const failed = kubernetes?.failedTests ?? [];
+
+    // The rules of a fresh test know more.
+    if (probe !== undefined || failed.length === 0) return false;
+
+    // `status` lists no consequences, and must name the command that ends this.
+    const isDoctor = sources?.includes('logs') !== false;
+    return { evidence: [faultsText(failed)], ...(!isDoctor && { follows: [] }) };
+  }),
+};
