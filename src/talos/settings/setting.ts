@@ -128,7 +128,7 @@ function positionOfSteps(steps: readonly string[], pattern: readonly string[]): 
   return afterKey === 'apart' ? positionOfSteps(laterSteps, pattern) : afterKey;
 }
 
-export function isIndex(step: string): boolean {
+function isIndex(step: string): boolean {
   return step.startsWith('[') && /^\[\d+\]$/.test(step);
 }
 
