@@ -1,10 +1,11 @@
 /** The README for exported machine configs, which explains how to run the cluster with talosctl alone. It contains no secrets. */
 import type { Cluster, NodeSpec } from '../spec/model.ts';
 import { controlPlanes, wantedIp } from '../spec/model.ts';
+import { etcdStarters } from '../spec/etcd-starter.ts';
 import { shellWord } from '../base/shell-word.ts';
 
 export function exportReadme(cluster: Cluster, nodes: readonly NodeSpec[]): string {
-  const [first] = controlPlanes(cluster);
+  const [first] = etcdStarters(cluster);
   const endpoints = controlPlanes(cluster).map(addressOrName);
   const start =
     first === undefined

@@ -374,7 +374,7 @@ export interface Cluster {
   readonly variables?: Readonly<Record<string, unknown>>;
   /** Strings such as `${HOME}` that look like placeholders, but are meant to reach the node unchanged. */
   readonly literal?: readonly string[];
-  /** The nodes in cluster file order. The first control plane is the one that is bootstrapped. */
+  /** The nodes in cluster file order. `etcdStarters` says which one is bootstrapped. */
   readonly nodes: readonly NodeSpec[];
   /** Present if there is no cluster file, and the model describes the nodes as they run. Nothing may be rendered or applied from it. */
   readonly running?: RunningSource;

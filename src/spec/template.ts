@@ -87,7 +87,7 @@ export function renderTemplate(options: TemplateOptions): string {
     '    platform: metal',
     '    # hardware: [intel] # or amd, nvidia-production, longhorn …: brings extensions, kernel arguments and checks',
     '',
-    'nodes: # the first control plane is the one that is bootstrapped; `ichor discover` shows each `mac` and `disk`',
+    'nodes: # `ichor discover` shows each `mac` and `disk`',
     ...planes.flatMap(nodeLines),
     ...workers.flatMap(nodeLines),
     '',

@@ -6,7 +6,8 @@ import { isAtLeastMinor, minorOf } from '../../catalog/version.ts';
 import { earlierReleases, supportsKubernetes } from '../../catalog/versions.ts';
 import { nodeIn, valueOf, type Observation } from '../../observe/facts/observation.ts';
 import type { WantedConfig } from '../../observe/machine-config/wanted-config.ts';
-import { controlPlanes, type Cluster, type NodeSpec } from '../../spec/model.ts';
+import { etcdStarters } from '../../spec/etcd-starter.ts';
+import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import { errorsByKnownRules } from '../../talos/validate/validate.ts';
 
 /** Returns the config in the first format that the given older Talos accepts. */
@@ -29,9 +30,9 @@ export function whyNotStartedWith(
   if (!supportsKubernetes(installed, node.kubernetes)) return `it cannot run Kubernetes ${node.kubernetes}`;
   if (configFor(installed, wanted) === undefined) return 'the file has settings that this version does not support';
   if (node.role === 'worker') return undefined;
-  const planes = controlPlanes(cluster).flatMap(({ name }) => nodeIn(observation, name) ?? []);
+  const planes = etcdStarters(cluster).flatMap(({ name }) => nodeIn(observation, name) ?? []);
   const running = planes.filter(({ reached }) => reached.kind === 'secure');
-  // An etcd cluster runs at the version of its oldest member. A new cluster gets the version of the first control plane.
+  // An etcd cluster runs at the version of its oldest member. A new cluster gets the version of the control plane that starts it.
   const isJoinable = (running.length > 0 ? running : planes.slice(0, 1)).some(
     ({ facts }) =>
       valueOf(facts.systemDisk) != null && isAtLeastMinor(installed, minorOf(valueOf(facts.talos) ?? node.talos)),

@@ -12,6 +12,7 @@ import { ESTIMATES_MS } from '../core/step/estimates.ts';
 import { nodeIn, valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
 import { isKept, planReboot } from './kept-machines.ts';
 import { etcdText, hasLeftEtcd, isAbandonedLearner, isVoter, readyText } from '../../observe/facts/node-state.ts';
+import { etcdStarters } from '../../spec/etcd-starter.ts';
 import { bootstrapEtcd } from './steps/bootstrap-etcd.ts';
 import { restartEtcd } from './steps/restart-etcd.ts';
 import { nodeReady } from './steps/node-ready.ts';
@@ -25,16 +26,27 @@ export function planBringUp(draft: Draft): void {
   planKubernetes(draft);
 }
 
-/** True if etcd exists or the first control plane can bootstrap it. Otherwise the plan would wait forever. */
+/** True if etcd exists or a control plane can bootstrap it. Otherwise the plan would wait forever. */
 function canComeUp(draft: Draft): boolean {
-  const [first] = controlPlanes(draft.input.cluster);
+  const first = starterOf(draft);
   return draft.inventory.etcd.existenceEvidence !== undefined || (first !== undefined && !draft.barred.has(first.name));
+}
+
+/** A saved plan keeps its choice. The endpoint's control plane yields to the first in the file if this run may not touch it. */
+function starterOf({ input: { cluster, reviewedSteps, selected }, barred }: Draft): NodeSpec | undefined {
+  const planes = controlPlanes(cluster);
+  const reviewed = planes.find(({ name }) => reviewedSteps?.has(`bootstrap-etcd/${name}`));
+  const best = etcdStarters(cluster)
+    .slice(0, 1)
+    .find(({ name }) => !barred.has(name) && selected?.has(name) !== false);
+
+  return reviewed ?? best ?? planes[0];
 }
 
 function planEtcd(draft: Draft): void {
   const { cluster, observation } = draft.input;
   const planes = controlPlanes(cluster);
-  const [first] = planes;
+  const first = starterOf(draft);
   if (first === undefined) return;
   if (draft.inventory.etcd.existenceEvidence === undefined) planBootstrap(draft, first, planes);
   for (const node of planes) {
@@ -122,7 +134,7 @@ function isGoneForGood(draft: Draft, node: string): boolean {
 
 function planKubernetes(draft: Draft): void {
   const { cluster, observation } = draft.input;
-  const [first] = controlPlanes(cluster);
+  const first = starterOf(draft);
   if (observation.kubernetes.kind === 'unread') {
     kubernetesApi.add(draft, {
       because: observation.kubernetes.why,

@@ -8,6 +8,7 @@ import { etcdAlarms, hasEtcd, hiddenEtcdText, isVoter, mayHideEtcd } from '../..
 import { unread, valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
 import { hostnameOf } from '../../observe/inventory/binding.ts';
 import { byRule } from '../../reference/rules/rules.ts';
+import { etcdStarters } from '../../spec/etcd-starter.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { wantedIp, type NodeSpec } from '../../spec/model.ts';
 import { kubernetesApi, planArrival } from '../bring-up/index.ts';
@@ -111,12 +112,15 @@ export function planRestore(input: PlanInput, backup: RestoreSource): Plan {
   return planOf(draft);
 }
 
-/** The control plane that starts the restored etcd: a member if one runs, else the first of the `others`. */
+/** The control plane that starts the restored etcd: the chosen member, else the fittest member, else the fittest of the `others`. */
 function firstControlPlane(draft: Draft, { choice }: RestoreSource, others: readonly ObservedNode[]): ObservedNode {
   const [members, chosen] = [runningMembers(draft), wipedMemberOf(draft, choice)?.node];
-  const first = [...members.filter((one) => nameOf(one) === chosen), ...members, ...others].find((one) =>
-    includesNode(controlPlanesOf(draft), one),
-  );
+  const { cluster, reviewedSteps } = draft.input;
+  const fittestOf = (machines: readonly ObservedNode[]): readonly ObservedNode[] =>
+    etcdStarters(cluster).flatMap(({ name }) => machines.filter((one) => nameOf(one) === name));
+
+  const candidates = [...members.filter((one) => nameOf(one) === chosen), ...fittestOf(members), ...fittestOf(others)];
+  const first = candidates.find((one) => reviewedSteps?.has(`recover-etcd/${nameOf(one)}`)) ?? candidates[0];
   if (first !== undefined) return first;
   throw new IchorError('unreachable', 'no control plane answers', {
     hint: 'Nothing was changed. `ichor discover` lists the machines that answer; set any new MACs or addresses in the cluster file.',

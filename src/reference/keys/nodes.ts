@@ -10,7 +10,7 @@ export const NODE_KEYS: KeyEntries = {
   ],
   'classes.NAME.extends': ['Another class that this class builds on.', 'none', 'worker', 'varies'],
   nodes: [
-    'The machines, by host name. Ichor bootstraps etcd on the first control plane.',
+    'The machines, by host name. Ichor bootstraps etcd on the control plane that has the endpoint’s address, or else on the first.',
     'required',
     '{ cp-1: { role: controlplane, address: 10.0.4.101, mac: "00:23:24:00:00:01" } }',
     'varies',

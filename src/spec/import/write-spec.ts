@@ -46,7 +46,7 @@ export function specText(spec: FactoredSpec): string {
     const classRemarks = remarksWithin(remarksWithin(remarks, 'classes'), one.name);
     lines.push(...machineLines({ ...one, remarks: [...classRemarks, ...one.remarks] }));
   }
-  lines.push('', ...heading('nodes', ' # the first control plane is the one that is bootstrapped'));
+  lines.push('', ...heading('nodes', ''));
   for (const { className, ...node } of spec.nodes)
     lines.push(...machineLines({ ...node, values: { class: className, ...node.values } }));
   if (spec.patches.length > 0) lines.push('', ...heading('patches'), ...patchLines(spec.patches, 0));

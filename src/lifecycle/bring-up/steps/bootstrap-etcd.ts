@@ -1,9 +1,11 @@
 /**
- * Bootstraps etcd once in the life of a cluster, always on the spec's first control plane. Before the step acts, a single observation must cover
+ * Bootstraps etcd once in the life of a cluster, on the control plane that `etcdStarters` prefers. Before the step acts, a single observation must cover
  * every control plane and show that none has etcd data or is a member.
  */
+import { IchorError } from '../../../base/errors.ts';
+import { hasLeftEtcd } from '../../../observe/facts/node-state.ts';
 import { isTalosError } from '../../../talos-api/errors.ts';
-import { changeNode, type OpenNode } from '../../core/step/change-node.ts';
+import { changeNode, openNode, type OpenNode } from '../../core/step/change-node.ts';
 import type { StepContext, ActionOutcome } from '../../core/step/step-context.ts';
 import { nodeIn, valueOf, type NodeObservation, type Observation } from '../../../observe/facts/observation.ts';
 import { hasRebooted } from '../../../observe/facts/boot-id.ts';
@@ -50,10 +52,33 @@ export function bootstrapOnce(
     const hasFailed = etcdServiceFailure(nodeIn(context.observation, node.name)) !== undefined;
     if (!hasFailed && (await hasLoggedBootstrap(node)))
       return context.report(`${node.name} has already received a bootstrap request`);
+
+    const earlier = await findEarlierStarter(step, context);
+    if (earlier !== undefined)
+      return context.report(`${earlier} has already received a bootstrap request, and starts etcd`);
+
     await call(node).catch((reason: unknown) => {
       if (!isTalosError(reason, 'already-exists')) throw reason;
     });
   });
+}
+
+/** An interrupted run may have chosen another control plane, whose etcd has no data until its image is pulled. A second call would split the cluster. */
+async function findEarlierStarter(step: BootstrapStep, context: StepContext): Promise<string | undefined> {
+  for (const name of step.args.controlPlanes) {
+    const seen = nodeIn(context.observation, name);
+    if (name === step.node || seen?.reached.kind !== 'secure') continue;
+    if (etcdServiceFailure(seen) !== undefined || hasLeftEtcd(seen)) continue;
+
+    const other = await openNode(name, context);
+    if (other === undefined)
+      throw new IchorError('unreachable', `${name} has stopped answering, so it may be starting etcd`, {
+        hint: 'etcd was not started. Run this again when all control planes answer.',
+      });
+    if (await hasLoggedBootstrap(other)) return name;
+  }
+
+  return undefined;
 }
 
 async function hasLoggedBootstrap({ session, options }: OpenNode): Promise<boolean> {

@@ -76,7 +76,7 @@ const names = (violations: readonly { readonly invariant: string }[]): readonly 
   violations.map((violation) => violation.invariant);
 
 describe('bootstrap', () => {
-  test("is allowed only on the spec's first control plane", () => {
+  test('is allowed only on a control plane', () => {
     const observation = world({ 'cp-1': { etcd: 'none' }, 'cp-2': { etcd: 'none' }, 'cp-3': { etcd: 'none' } });
 
     expect(
@@ -86,7 +86,7 @@ describe('bootstrap', () => {
     ).toEqual([]);
     expect(
       names(
-        violationsOf([step('bootstrap-etcd', 'cp-2', 'none')], { cluster: three, observation, confirmed: new Set() }),
+        violationsOf([step('bootstrap-etcd', 'w-1', 'none')], { cluster: three, observation, confirmed: new Set() }),
       ),
     ).toEqual(['bootstrap-elsewhere']);
   });

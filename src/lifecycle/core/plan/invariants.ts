@@ -126,9 +126,9 @@ function orderViolations(steps: readonly Step[], input: InvariantInput): readonl
   }));
 }
 
-/** Ensures a single etcd cluster: it is bootstrapped on the first control plane, and never while etcd is alive on any machine. */
+/** Ensures a single etcd cluster: it is bootstrapped once, on a control plane, and never while etcd is alive on any machine. */
 function startViolations(steps: readonly Step[], { cluster, observation }: InvariantInput): readonly Violation[] {
-  const [first] = controlPlanes(cluster);
+  const planes = controlPlanes(cluster).map(({ name }) => name);
   return steps
     .filter((step) => traitsOf(step).startsEtcd !== undefined)
     .flatMap((step, index) => {
@@ -136,10 +136,10 @@ function startViolations(steps: readonly Step[], { cluster, observation }: Invar
       const evidence = isEmpty
         ? etcdOf(observation).existenceEvidence
         : etcdOf(observationAfterEtcdWipes(steps, observation)).liveEvidence;
-      const elsewhere = `etcd may be bootstrapped only on ${first?.name ?? 'no node'}, not on ${step.node ?? 'no node'}`;
+      const elsewhere = `etcd may be bootstrapped only on a control plane, not on ${step.node ?? 'no node'}`;
       return [
         index > 0 && { invariant: 'second-bootstrap', message: 'a plan may bootstrap etcd only once' },
-        isEmpty && step.node !== first?.name && { invariant: 'bootstrap-elsewhere', message: elsewhere },
+        isEmpty && !planes.includes(step.node ?? '') && { invariant: 'bootstrap-elsewhere', message: elsewhere },
         evidence !== undefined && {
           invariant: 'bootstrap-over-etcd',
           message: `${evidence}: a bootstrap would create a second cluster`,
