@@ -57,7 +57,7 @@ export async function surveyCluster(access: ClusterAccess): Promise<Survey> {
   const nodes: [ReachedNode, ...ReachedNode[]] = [entry];
   let silent: readonly SilentNode[] = [];
   const { vips } = effectiveConfigOf(entry.config);
-  const isUnread = (one: ListedNode): boolean => !nodes.some((node) => isSameNode(one, toListedNode(node)));
+  const isUnread = (one: ListedNode): boolean => !nodes.some((node) => isEntryOf(one, node));
   const limit = createLimiter(PARALLEL);
   const read = async (one: ListedNode): Promise<ReachedNode | SilentNode> => {
     const known = silent.find((other) => isSameNode(one, other));
@@ -72,7 +72,8 @@ export async function surveyCluster(access: ClusterAccess): Promise<Survey> {
     const own = named.map((one) => ({ ...one, addresses: one.addresses.filter((ip) => !vips.includes(ip)) }));
     const fresh = merged(own.filter(({ name }) => !vips.includes(name)).filter(isUnread));
     const answers = await Promise.all(fresh.map((one) => limit.run(() => read(one))));
-    for (const found of answers) if ('config' in found && isUnread(toListedNode(found))) nodes.push(found);
+    for (const found of answers)
+      if ('config' in found && !nodes.some((node) => isSameMachine(node, found))) nodes.push(found);
     silent = merged([...silent, ...answers.flatMap((one) => ('why' in one ? one : []))]).filter(isUnread);
   };
   const planes = (): readonly ReachedNode[] => nodes.filter(({ config }) => config.role === 'controlplane');
@@ -139,16 +140,17 @@ async function readRunningAddons(access: ClusterAccess, nodes: readonly RunningN
   };
 }
 
-function toListedNode({ hostname, addresses, config }: RunningNode): ListedNode {
-  const { vips } = effectiveConfigOf(config);
-  return {
-    name: hostname,
-    addresses: addresses.filter((ip) => ip === config.address || (!vips.includes(ip) && !LOCAL.test(ip))),
-  };
+/** True if the entry of a list of nodes stands for this node. Its other addresses tell less, since all nodes may share one. */
+function isEntryOf({ name, addresses }: ListedNode, node: RunningNode): boolean {
+  const isOwn = (ip: string): boolean => ip === node.config.address || node.addresses.includes(ip);
+
+  return name === node.hostname || (addresses.length > 0 && addresses.every(isOwn));
 }
 
-/** Addresses that are identical on every node: Talos' host DNS and node-local caches. */
-const LOCAL = /^(169\.254\.|fd54:616c:6f73:)/;
+/** Two nodes that were read are the same if Talos gives them one identity. Cloned disks share one, so the names must agree too. */
+function isSameMachine(left: RunningNode, right: RunningNode): boolean {
+  return left.nodeId === right.nodeId && left.hostname === right.hostname;
+}
 
 function isSameNode(one: ListedNode, other: ListedNode): boolean {
   return one.name === other.name || one.addresses.some((ip) => other.addresses.includes(ip));

@@ -1,12 +1,14 @@
 /** Reads a running node's machine config, versions, identity, system disk and booted image. Changes nothing. */
+import * as z from 'zod';
 import { IchorError } from '../../base/errors.ts';
+import { readAddresses } from '../../observe/facts/identity.ts';
 import { configuredDisk, effectiveConfigOf } from '../../spec/import/config-keys.ts';
 import { configsIn, type MachineConfig, type MachineFacts } from '../../spec/import/machine-configs.ts';
 import { isInside, parseCidr } from '../../spec/ip.ts';
 import type { CallOptions, TalosNodeSession } from '../../talos-api/port.ts';
 import { diskKind, systemDiskKind, type Disk } from '../../talos-api/resources/disks.ts';
 import { readBootedImage } from '../../talos-api/resources/extensions.ts';
-import { readAll, readOne } from '../../talos-api/resources/kind.ts';
+import { defineKind, readAll, readOne, text } from '../../talos-api/resources/kind.ts';
 import { linkKind, type Link } from '../../talos-api/resources/links.ts';
 import { isInTryMode, readActiveAndStoredConfigs } from '../../talos-api/resources/machine-config.ts';
 import { kernelCmdlineKind, systemInformationKind } from '../../talos-api/resources/machine.ts';
@@ -23,13 +25,23 @@ export interface RunningNode {
   /** The config for its next boot, which may have other secrets. */
   readonly storedText: string;
   readonly hostname: string;
-  /** The node's global IPs, without prefix length. Used to recognise a node that is listed twice. */
+  /** Talos' own identity of the node, which it keeps in STATE. */
+  readonly nodeId: string | undefined;
+  /** The node's IPs outside Kubernetes, without prefix length. Used to recognise it in a list of nodes. */
   readonly addresses: readonly string[];
   /** The YAML of the node's schematic. */
   readonly schematic: string | undefined;
   /** True if a different config is staged for the next boot. */
   readonly isStaged: boolean;
 }
+
+const nodeIdKind = defineKind({
+  namespace: 'cluster',
+  type: 'Identities.cluster.talos.dev',
+  id: 'local',
+  schema: z.object({ nodeId: text }),
+  map: ({ nodeId }) => nodeId || undefined,
+});
 
 interface ReadOptions extends CallOptions {
   /** By default, a config in try mode is refused. */
@@ -44,7 +56,7 @@ export async function readNode(session: TalosNodeSession, options: ReadOptions):
     throw new IchorError('failed', `${host} has only a partial machine config`, {
       hint: 'The machine has not joined a cluster yet.',
     });
-  const [version, name, links, addresses, routes, image, cmdline] = await Promise.all([
+  const [version, name, links, addresses, routes, image, cmdline, nodeId, outsideKubernetes] = await Promise.all([
     session.version(options),
     readOne(session, hostnameKind, undefined, options),
     readAll(session, linkKind, options),
@@ -52,6 +64,8 @@ export async function readNode(session: TalosNodeSession, options: ReadOptions):
     readAll(session, routeKind, options),
     readBootedImage(session, options),
     readOne(session, kernelCmdlineKind, undefined, options),
+    readOne(session, nodeIdKind, undefined, options),
+    readAddresses(session, options),
   ]);
   const gateways = routes
     .filter(({ destination, gateway }) => destination === '' && gateway !== '')
@@ -83,7 +97,8 @@ export async function readNode(session: TalosNodeSession, options: ReadOptions):
     text: active.text,
     storedText: persistent.text,
     hostname: name?.hostname ?? host,
-    addresses: addresses.filter(({ scope }) => scope === 'global').map(({ address }) => ipOf(address)),
+    nodeId,
+    addresses: outsideKubernetes.map(ipOf),
     schematic: image.schematic?.yaml,
     isStaged: persistent.text !== active.text,
   };

@@ -347,3 +347,14 @@ test('a talosconfig that gives no access gets an error that says why', async () 
   expect(await failure({ own })).toMatch(/^5 error: no endpoint answers/);
   expect(await failure({ own: { ...own, nodes: [WORKER] } })).toMatch(/^5 error: only workers answer/);
 });
+
+test("nodes that share a Service's address, as with IPVS, are told apart", async () => {
+  const shared =
+    'machine: { network: { interfaces: [{ interface: kube-ipvs0, dummy: true, addresses: [10.96.0.1/32, 192.0.2.7/32] }] } }';
+  const { ask } = await open(plainSetup('v1.13.9', [shared]));
+
+  const { code, text } = await ask('status');
+
+  expect(text).toContain('4 of 4 nodes ready');
+  expect(code).toBe(0);
+});
