@@ -55,6 +55,29 @@ export function planTakeover(draft: Draft, node: NodeSpec): void {
   // A Node that has the same address but a different name is left to `ichor remove`.
   const name = binding?.replaces === true ? binding.registered?.name : undefined;
   if (name !== undefined && [node.name, member?.hostname].includes(name)) addNodeRemoval(draft, node, name);
+  else if (binding !== undefined && returnsInOtherRole(binding)) addNodeRenewal(draft, node);
+}
+
+function returnsInOtherRole({ spec, seen, registered }: Binding): boolean {
+  if (seen.reached.kind !== 'maintenance' || registered?.name !== spec.name) return false;
+
+  return (registered.isControlPlane === true) !== (spec.role === 'controlplane');
+}
+
+/** A worker may not remove the labels, the taint and the cordon of a control plane. Claims are bound to the Node's name, so they stay valid. */
+function addNodeRenewal(draft: Draft, { name }: NodeSpec): void {
+  // A plan that an earlier release has saved lacks the step.
+  if (draft.input.reviewedSteps?.has(`delete-node/${name}`) === false) return;
+
+  deleteNode.add(draft, {
+    node: name,
+    args: { name, isRenewed: true },
+    because: `the Node ${name} has the labels and taints of another role`,
+    impact: 'live',
+    waitsFor: plannedStepIds(draft, [`remove-member/${name}`]),
+    waitingFor: `the Node ${name} to be deleted`,
+    estimateMs: 5_000,
+  });
 }
 
 function formerMember({ inventory }: Draft, { spec, seen, member }: Binding): EtcdMember | undefined {

@@ -217,6 +217,7 @@ export function observationOf(node: KubernetesNode): KubernetesNodeObservation {
     ...(CORDONED_BY_TALOS in node.annotations && { isCordonedByTalos: true }),
     ...((GATES_DUE in node.annotations || COMMANDS_DUE in node.annotations) && { areGatesDue: true }),
     ...(formerPlace === undefined ? {} : { formerPlace }),
+    ...('node-role.kubernetes.io/control-plane' in node.labels && { isControlPlane: true }),
     ...(taints.length === 0 ? {} : { taints }),
     ...(node.unschedulable && cordonedAt !== undefined ? { cordonedAt } : {}),
     ...(isTrue(node.conditions, 'DiskPressure') ? { hasDiskPressure: true } : {}),

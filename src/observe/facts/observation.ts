@@ -596,6 +596,8 @@ export interface KubernetesNodeObservation {
   readonly taints?: readonly string[];
   /** When the Node was cordoned, if known, in milliseconds since the epoch. */
   readonly cordonedAt?: number;
+  /** The Node has the label of a control plane. */
+  readonly isControlPlane?: true;
   /** Under disk pressure, pulled images may be evicted before they are used. */
   readonly hasDiskPressure?: true;
 }

@@ -15,7 +15,11 @@ type MemberStep = NodeStep<{
   isNamesake?: true;
 }>;
 
-type DeleteStep = NodeStep<{ name: string }>;
+type DeleteStep = NodeStep<{
+  name: string;
+  /** The same machine registers again under that name, with its volumes. */
+  isRenewed?: true;
+}>;
 
 export const removeMember = defineStep<MemberStep>({
   kind: 'remove-member',
@@ -45,7 +49,7 @@ export const deleteNode = defineStep<DeleteStep>({
   reads: [],
   readsKubernetes: true,
   deadlineMs: 10 * 60_000,
-  traits: ({ args }) => ({ milestone: 'is-forgotten', deletesNode: args.name }),
+  traits: ({ args }) => ({ milestone: 'is-forgotten', ...(args.isRenewed !== true && { deletesNode: args.name }) }),
   outcome: ({ node, args }) => ({
     change: 'remove',
     does: [args.name === node ? 'delete its Node' : `delete the Node ${args.name}`],
