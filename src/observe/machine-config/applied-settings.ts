@@ -17,6 +17,8 @@ export interface AppliedRecord {
   readonly unconfirmed?: AppliedSettings;
   /** The entries of `applied-values.ts`. Ichor up to 0.6.0 drops them when it writes the record. */
   readonly values?: AppliedSettings;
+  /** `applied` of the nodes that have left the file, and may return without a wipe. Ichor up to 0.7.0 drops them. */
+  readonly departed?: AppliedSettings;
 }
 
 /** The length of a truncated digest: long enough to distinguish hundreds of settings, short enough to fit a thousand nodes in one object. */
@@ -27,6 +29,7 @@ const KEYS = {
   found: { all: '_found', node: '_found.' },
   unconfirmed: { all: '_unconfirmed', node: '_unconfirmed.' },
   values: { all: '_values', node: '_values.', digits: 2 * MARK_DIGITS },
+  departed: { all: '_departed', node: '_departed.' },
 } as const;
 
 export function markOf(digest: Digest, place: string): string {
@@ -45,24 +48,30 @@ export function writeApplied({
   found,
   unconfirmed = new Map(),
   values = new Map(),
+  departed = new Map(),
 }: AppliedRecord): Readonly<Record<string, string>> {
   return {
     ...serializeSettings(applied, KEYS.applied),
     ...(found.size === 0 ? {} : serializeSettings(found, KEYS.found)),
     ...(unconfirmed.size === 0 ? {} : serializeSettings(unconfirmed, KEYS.unconfirmed)),
     ...(values.size === 0 ? {} : serializeSettings(values, KEYS.values)),
+    ...(departed.size === 0 ? {} : serializeSettings(departed, KEYS.departed)),
   };
 }
 
 export function readApplied(data: Readonly<Record<string, string>>): AppliedRecord {
   const listOf = (keys: Keys): AppliedSettings =>
     parseSettings(new Map(Object.entries(data).filter(([key]) => keysOf(key) === keys)), keys);
-  const [unconfirmed, values] = [listOf(KEYS.unconfirmed), listOf(KEYS.values)];
+  const unconfirmed = listOf(KEYS.unconfirmed);
+  const values = listOf(KEYS.values);
+  const departed = listOf(KEYS.departed);
+
   return {
     applied: listOf(KEYS.applied),
     found: listOf(KEYS.found),
     ...(unconfirmed.size > 0 && { unconfirmed }),
     ...(values.size > 0 && { values }),
+    ...(departed.size > 0 && { departed }),
   };
 }
 
@@ -74,8 +83,9 @@ export function confirmedMarks(record: AppliedRecord | undefined, node: string):
 
 function keysOf(key: string): Keys {
   return (
-    [KEYS.found, KEYS.unconfirmed, KEYS.values].find(({ all, node }) => key === all || key.startsWith(node)) ??
-    KEYS.applied
+    [KEYS.found, KEYS.unconfirmed, KEYS.values, KEYS.departed].find(
+      ({ all, node }) => key === all || key.startsWith(node),
+    ) ?? KEYS.applied
   );
 }
 

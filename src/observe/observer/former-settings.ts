@@ -86,6 +86,7 @@ export function settingProvenance(
 ): (difference: PlacedDifference) => SettingProvenance {
   const name = recordedName(seen, record);
   const applied = record?.applied.get(name);
+  const ofFile = applied ?? record?.departed?.get(seen.node);
   const found = record?.found.get(name);
   return ({ place, isDefault, formerPlaces = [] }) => {
     const mark = place.slice(0, MARK_DIGITS);
@@ -93,8 +94,8 @@ export function settingProvenance(
     if ([mark, ...former].some((one) => found?.has(one) === true)) return FOUND;
     // Records of earlier Ichor releases have no `found` list.
     if (isDefault === true) return applied === undefined ? FOUND : ADDED_ON_NODE;
-    if (applied?.has(mark) === true) return REMOVABLE;
-    if (former.length > 0 && former.every((one) => applied?.has(one) === true)) return REMOVABLE;
+    if (ofFile?.has(mark) === true) return REMOVABLE;
+    if (former.length > 0 && former.every((one) => ofFile?.has(one) === true)) return REMOVABLE;
     return found === undefined ? FOUND : ADDED_ON_NODE;
   };
 }

@@ -57,7 +57,6 @@ export async function recordApplied(deps: RecordDeps, observation: Observation, 
   try {
     await recordVariables(deps, session.objects, signal);
     const [before, sent] = [await readRecord(session, signal), await readSentSettings(deps.notes)];
-    // Nodes that are not in the file any more are left out.
     const stillThere = (settings: AppliedSettings = new Map()): Map<string, ReadonlySet<string>> =>
       new Map([...settings].filter(([node]) => deps.rendered.has(node)));
     const [applied, found] = [stillThere(before?.applied), stillThere(before?.found)];
@@ -66,7 +65,8 @@ export async function recordApplied(deps: RecordDeps, observation: Observation, 
       const config = valueOf(facts.config);
       const wanted = deps.rendered.get(node);
       if (config === undefined || wanted === undefined) continue;
-      const former = before?.applied.get(recordedName(seen, before)) ?? new Set<string>();
+      const former =
+        before?.applied.get(recordedName(seen, before)) ?? before?.departed?.get(node) ?? new Set<string>();
       const own = marksOf(deps, { node, config, wanted }, (mark) => former.has(mark));
       if (own === undefined) continue;
       const left = config.differences.filter(isUnrequestedChange);
@@ -98,12 +98,27 @@ export async function recordApplied(deps: RecordDeps, observation: Observation, 
       found,
       unconfirmed: unconfirmedMarks(deps, observation, before),
       values: recordedValues(deps, observation, applied, before),
+      departed: departedNodes(before, applied, observation),
     });
     if (before !== undefined && canonicalJson(writeApplied(before)) === canonicalJson(data)) return;
     await putRecord(session.objects, RECORDS.applied, { data }, { signal });
   } catch {
     signal.throwIfAborted();
   }
+}
+
+const MAX_DEPARTED = 20;
+
+/** The entries of nodes that have left the file, the latest first. One ends when its node is recorded again, or is seen wiped. */
+function departedNodes(
+  before: AppliedRecord | undefined,
+  applied: AppliedSettings,
+  { nodes }: Observation,
+): AppliedSettings {
+  const wiped = new Set(nodes.flatMap(({ node, reached }) => (reached.kind === 'maintenance' ? node : [])));
+  const entries = [...(before?.applied ?? []), ...(before?.departed ?? [])];
+
+  return new Map(entries.filter(([node]) => !applied.has(node) && !wiped.has(node)).slice(0, MAX_DEPARTED));
 }
 
 /** A node that was not read keeps its entry. */
