@@ -220,14 +220,11 @@ type KubernetesFacts = Pick<
   | 'schedulesOnControlPlane'
 >;
 
-function proxyFacts(
-  legacy: Tree | undefined,
-  document: Tree | undefined,
-  isLegacy: boolean,
-): Pick<ConfigFacts, 'hasProxy' | 'proxyArgs'> {
+function proxyFacts(legacy: Tree | undefined, document: Tree | undefined): Pick<ConfigFacts, 'hasProxy' | 'proxyArgs'> {
   return {
     hasProxy:
-      isLegacy && document === undefined
+      // Without the document, Talos asks the old form, which has kube-proxy by default (v1alpha1_k8s_bridge.go).
+      legacy !== undefined && document === undefined
         ? flagAt(legacy, 'cluster', 'proxy', 'disabled') !== true
         : document !== undefined && flagAt(document, 'enabled') !== false,
     proxyArgs: {
@@ -244,8 +241,10 @@ function kubernetesFacts(
   kind: (name: string) => Tree | undefined,
   role: 'controlplane' | 'worker',
 ): KubernetesFacts {
-  const isLegacy =
-    at(legacy, 'machine', 'kubelet') !== undefined || at(legacy, 'cluster', 'controlPlane') !== undefined;
+  // Before 1.14, a config has the endpoint in the old form, and flannel without any field. Later, Talos asks for `cluster.network`.
+  const hasOldNetwork =
+    at(legacy, 'cluster', 'network') !== undefined ||
+    (at(legacy, 'cluster', 'controlPlane') !== undefined && kind('KubeNetworkConfig') === undefined);
   const image = (name: string, document: string, path: readonly string[]): string =>
     textAt(legacy, ...path, 'image') ?? textAt(kind(document), 'image') ?? `registry.k8s.io/${name}:${DEFAULT_TAG}`;
   const node = kind('KubeNodeConfig');
@@ -273,8 +272,8 @@ function kubernetesFacts(
       proxy: image('kube-proxy', 'KubeProxyConfig', ['cluster', 'proxy']),
       ...optional('etcd', textAt(legacy, 'cluster', 'etcd', 'image') ?? textAt(kind('EtcdMemberConfig'), 'image')),
     },
-    cni: cniOf(legacy, kind, isLegacy),
-    ...proxyFacts(legacy, kind('KubeProxyConfig'), isLegacy),
+    cni: cniOf(legacy, kind, hasOldNetwork),
+    ...proxyFacts(legacy, kind('KubeProxyConfig')),
     hasCoreDns:
       flagAt(legacy, 'cluster', 'coreDNS', 'disabled') !== true &&
       flagAt(kind('KubeCoreDNSConfig'), 'enabled') !== false,
@@ -303,11 +302,11 @@ const CONTROL_PLANE = 'node-role.kubernetes.io/control-plane';
 function cniOf(
   legacy: Tree | undefined,
   kind: (name: string) => Tree | undefined,
-  isLegacy: boolean,
+  hasOldNetwork: boolean,
 ): 'flannel' | 'none' | 'custom' {
   const name = textAt(legacy, 'cluster', 'network', 'cni', 'name');
   if (name === 'none' || name === 'custom' || name === 'flannel') return name;
-  if (isLegacy || kind('KubeFlannelCNIConfig') !== undefined) return 'flannel';
+  if (hasOldNetwork || kind('KubeFlannelCNIConfig') !== undefined) return 'flannel';
   return kind('KubeExternalManifestConfig') === undefined ? 'none' : 'custom';
 }
 
