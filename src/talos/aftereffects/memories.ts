@@ -110,6 +110,30 @@ const BEHAVIOURS: Readonly<Record<Memory, Behaviour>> = {
         : transition,
     consequences: ({ key }) => (key === NFS_FILE ? [{ kind: 'restart-kubelet', text: `/etc/${NFS_FILE}` }] : []),
   },
+  // The kubelet's mount keeps the old /etc/hosts in the same way. It finds a new name through host DNS.
+  hostsFile: {
+    values: (config) => [['host entries', hostEntriesOf(config).join()]],
+    refine: (transition, before, after) =>
+      hostEntriesOf(before).every((entry) => hostEntriesOf(after).includes(entry)) ? undefined : transition,
+    consequences: () => [
+      { kind: 'restart-kubelet', text: '/etc/hosts' },
+      podsKeep('running pods with `hostNetwork` keep their old host entries'),
+    ],
+  },
+  // containerd reads the system's CAs at its first TLS connection, and Talos does not restart it for them (cri/service.go).
+  trustedRoots: {
+    values: ({ all }) => [
+      [
+        'trusted CAs',
+        all('TrustedRootsConfig')
+          .map((document) => textAt(document, 'certificates'))
+          .join(),
+      ],
+    ],
+    consequences: () => [
+      stays('containerd may keep its old trusted CAs', 'A RegistryTLSConfig gives it the CA of a registry at once.'),
+    ],
+  },
   // A pod gets a copy of this resolv.conf when it starts (network/etcfile.go).
   podResolver: {
     values: ({ legacy, one, effective }) => [
@@ -212,6 +236,19 @@ export function aftereffectsOf(transition: Transition, earlier: readonly Afteref
 
   const consequences = BEHAVIOURS[memory].consequences({ ...rest, ...digests, ...shown });
   return consequences.map((consequence) => ({ ...consequence, ...digests }));
+}
+
+/** Each as `ADDRESS NAME`. */
+function hostEntriesOf({ legacy, all }: ReadConfig): readonly string[] {
+  const entries = (address: string | undefined, names: readonly string[]): readonly string[] =>
+    names.map((name) => `${address} ${name}`);
+
+  return [
+    ...listAt(legacy, 'machine', 'network', 'extraHostEntries').flatMap((entry) =>
+      entries(textAt(entry, 'ip'), textsAt(entry, 'aliases')),
+    ),
+    ...all('StaticHostConfig').flatMap((document) => entries(textAt(document, 'name'), textsAt(document, 'hostnames'))),
+  ];
 }
 
 function stays(text: string, instead?: string): Consequence {

@@ -32,6 +32,8 @@ export type Memory =
   | 'card'
   | 'udev'
   | 'etcFile'
+  | 'hostsFile'
+  | 'trustedRoots'
   | 'podResolver'
   | 'kubelet'
   | 'containers';

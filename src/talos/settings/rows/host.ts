@@ -63,7 +63,7 @@ export const HOST_ROWS: readonly Row[] = [
   { setting: fieldsBelow(MACHINE_FILES, 'path', 'op', 'permissions'), visibility: 'public' },
   { setting: ETC_FILES, effect: LIVE, memory: 'etcFile', visibility: 'text' },
   { setting: fieldsBelow(ETC_FILES, 'mode'), visibility: 'public' },
-  { setting: matchSettings('TrustedRootsConfig'), effect: LIVE, visibility: 'text' },
+  { setting: matchSettings('TrustedRootsConfig'), effect: LIVE, memory: 'trustedRoots', visibility: 'text' },
 
   // Running services keep their original environment.
   { setting: matchSettings('machine.env', 'EnvironmentConfig'), effect: REBOOT, visibility: 'text' },

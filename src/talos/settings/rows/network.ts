@@ -100,7 +100,7 @@ export const NETWORK_ROWS: readonly Row[] = [
   { setting: NAME_SERVERS, memory: 'podResolver', readBack: 'resolvers' },
   { setting: matchSettings('machine.network.searchDomains'), memory: 'podResolver' },
   { setting: matchSettings('machine.features.hostDNS'), effect: LIVE, memory: 'podResolver' },
-  { setting: HOST_ENTRIES, effect: LIVE, visibility: 'public' },
+  { setting: HOST_ENTRIES, effect: LIVE, memory: 'hostsFile', visibility: 'public' },
 
   { setting: FIREWALL, effect: NETWORK, visibility: 'public' },
   { setting: matchSettings('KubeSpanConfig', 'KubeSpanEndpointsConfig'), effect: NETWORK, visibility: 'public' },

@@ -246,3 +246,37 @@ test('the removal of an advised value does not advise it again', async () => {
 
   expect([notice?.message, notice?.hint]).toEqual([expect.stringContaining('has its old value already'), undefined]);
 });
+
+test.each(VERSIONS)('a changed host entry restarts the kubelet, and a new one does not, on %s', async (talos) => {
+  const entry = (address: string, name: string) => document('StaticHostConfig', { name: address, hostnames: [name] });
+  const { edit } = await cluster(talos, [entry('10.0.4.202', 'nas.test')]);
+
+  const added = await edit([entry('10.0.4.202', 'nas.test'), entry('10.0.4.203', 'git.test')]);
+  expect(await planOf(added)).toMatchObject({ ids: ['change-config/w-1'], notices: [] });
+
+  const moved = await edit([entry('10.0.4.201', 'nas.test')]);
+  expect((await planOf(moved)).ids).toEqual(['change-config/w-1', 'restart-service/w-1/kubelet']);
+  expect(await moved.apply()).toMatchObject({ exit: 0 });
+  expect((await planOf(moved)).steps).toEqual([]);
+});
+
+test('containerd may keep its trusted CAs until a reboot', async () => {
+  const { first, edit } = await cluster('v1.14.1', []);
+  const certificates = Buffer.from(first.bundle.certs.os.crt, 'base64').toString();
+
+  const world = await edit([document('TrustedRootsConfig', { name: 'private', certificates })]);
+  expect((await planOf(world)).notices).toMatchObject([{ message: expect.stringContaining('trusted CAs') }]);
+  expect(await world.apply()).toMatchObject({ exit: 0 });
+
+  expect(await stayingIn(world)).toEqual([expect.stringContaining('containerd may keep its old trusted CAs')]);
+});
+
+test('Cilium comes up beside a setting that has only the old form', async () => {
+  const mount = { destination: '/var/mnt/data', type: 'bind', source: '/var/mnt/data', options: ['bind', 'rw'] };
+  const file = parse(fileOf({ controlPlanes: 1, talos: VERSIONS[0] ?? '', cni: 'cilium' }));
+  const world = await operatorWorld(stringify({ ...file, patches: [machine({ kubelet: { extraMounts: [mount] } })] }));
+
+  const result = await world.apply();
+
+  expect(result, result.message).toMatchObject({ exit: 0 });
+});
