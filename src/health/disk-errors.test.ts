@@ -54,6 +54,7 @@ test.each([
   ['a removed USB drive', [...attached('usb-storage 1-1:1.0'), 'Buffer I/O error on dev sdc1, logical block 0']],
   ['a volume of Ceph', [io('rbd0'), 'XFS (rbd0): log I/O error -108']],
   ['a volume over NVMe/TCP', ['nvme nvme2: new ctrl: NQN "a", addr 10.0.4.21:20001', io('nvme2n1')]],
+  ['a flaw of the firmware', ['ata2.00: ACPI: failed the second time, disabled']],
   ['a refused discard', ['critical target error, dev sda, sector 8 op 0x3:(DISCARD) flags 0x0']],
   ['a mount', ['XFS (sda1): Ending clean mount', 'ata2.00: error: { ABRT }']],
 ])('%s is no failing disk, however often it is logged', (_, lines) => {

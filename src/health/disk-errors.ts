@@ -19,7 +19,7 @@ const ERRORS: readonly RegExp[] = [
   /\berror, dev ([\w-]+), sector/,
   /Buffer I\/O error on dev(?:ice)? ([\w-]+)/,
   /^nvme (nvme\d+): .*(?:controller is down|Disabling device|Removing after probe failure|Device not ready|timeout, (?:reset|disable) controller)/,
-  /^(ata\d+)(?:\.\d+)?: .*(?:failed command: (?:READ|WRITE|FLUSH)(?! LOG)|error: \{ (?:UNC|ICRC|IDNF)|reset failed, giving up|disabled$|disable device)/,
+  /^(ata\d+)(?:\.\d+)?: .*(?:failed command: (?:READ|WRITE|FLUSH)(?! LOG)|error: \{ (?:UNC|ICRC|IDNF)|reset failed, giving up|disable device)/,
   /^sd [\d:]+ \[(\w+)\] .*(?:Medium Error|Hardware Error|Unrecovered read error)/,
   /^XFS \(([\w-]+)\): .*(?:I\/O error|[Cc]orruption|CRC error|has been shut down|Shutting down filesystem|Internal error)/,
   /^EXT4-fs error \(device ([\w-]+)\)/,

@@ -8,7 +8,7 @@ import { crashesOf, isUp } from '../../search.ts';
 
 /** The disk or its file system stays out of use until a reboot, or has lost data. */
 const LASTING =
-  /Disabling device|Removing after|giving up|disabled$|disable device|device offline|shut down|Shutting down|read-only|corrupt|CRC error|medium error|Unrecovered|Disk failure|EXT4-fs error|csum failed/i;
+  /Disabling device|Removing after|giving up|disable device|device offline|shut down|Shutting down|read-only|corrupt|CRC error|medium error|Unrecovered|Disk failure|EXT4-fs error|csum failed/i;
 /** Other errors count as over after this long. */
 const RECENT_MS = 3_600_000;
 
