@@ -50,7 +50,7 @@ test.each([
     signal,
   });
   const read = await readSystemWorkloads(
-    { session, signal, onUnread: (_, reason) => expect.fail(String(reason)) },
+    { session, now: 0, signal, onUnread: (_, reason) => expect.fail(String(reason)) },
     dns,
   );
 

@@ -110,7 +110,7 @@ async function readNode(node: HealthNode, reading: Reading, isSampled: boolean):
 
 async function readCluster(
   { kubernetes, dns, signal }: HealthInput,
-  { nodes }: Observation,
+  { nodes, at }: Observation,
   onUnread: NodeReading['onUnread'],
 ): Promise<Evidence['kubernetes']> {
   if (kubernetes.kind !== 'open') return undefined;
@@ -121,7 +121,7 @@ async function readCluster(
     isSilentMachine(reached) ? (valueOf(facts.kubernetesNode)?.name ?? node) : [],
   );
   return readSystemWorkloads(
-    { session: kubernetes.session, signal, onUnread, silentNodes },
+    { session: kubernetes.session, signal, onUnread, silentNodes, now: at },
     isAsFile ? dns : undefined,
   );
 }

@@ -16,7 +16,7 @@ test.each([
     objects: { list: none },
   };
 
-  const { ciliumBypassesHost } = await readSystemWorkloads({ session, onUnread: () => undefined } as never);
+  const { ciliumBypassesHost } = await readSystemWorkloads({ session, now: 0, onUnread: () => undefined } as never);
 
   expect(ciliumBypassesHost).toBe(expected);
 });

@@ -41,8 +41,11 @@ function listAll(source: KubernetesReading, apiVersion: string, plural: string):
 const namespace = 'kube-system';
 
 /** Leaves pods, events and budgets empty, since they belong to a separate source. */
-export async function readSystemWorkloads(source: KubernetesReading, dns?: ClusterDns): Promise<KubernetesEvidence> {
-  const { session, signal } = source;
+export async function readSystemWorkloads(
+  source: KubernetesReading & { readonly now: number },
+  dns?: ClusterDns,
+): Promise<KubernetesEvidence> {
+  const { session, signal, now } = source;
   const [nodes, requests, deployments, daemonSets, apis, found, storage, recorded] = await Promise.all([
     emptyOnFailure(source, 'Nodes', session.nodes({ signal })),
     emptyOnFailure(source, 'certificatesigningrequests', readAwaitedCertificates(session, signal, source.silentNodes)),
@@ -52,7 +55,7 @@ export async function readSystemWorkloads(source: KubernetesReading, dns?: Clust
       .catch((reason: unknown) => void source.onUnread('daemonsets', reason)),
     listAll(source, 'apiregistration.k8s.io/v1', 'apiservices'),
     readWorkloads(session.objects, signal, dns).catch((reason: unknown) => void source.onUnread('workloads', reason)),
-    readStorage(session.objects, { signal }).catch((reason: unknown) => void source.onUnread('storage', reason)),
+    readStorage(session.objects, { now, signal }).catch((reason: unknown) => void source.onUnread('storage', reason)),
     emptyOnFailure(source, 'the last pod test', readFailedTests(session.objects, signal)),
   ]);
   const failedTests = recorded.filter(({ node }) => nodes.some(({ name }) => name === node));

@@ -4,6 +4,8 @@ import type { LiveObject } from '../port.ts';
 import { describeRegression, type WorkloadSnapshot } from './as-before.ts';
 import { readStorage, STORAGE_GATES, whyStorageWaits } from './storage.ts';
 
+const NOW = Date.parse('2026-06-01T12:00:00Z');
+
 const live = (parts: Readonly<Record<string, unknown>>): LiveObject => ({
   apiVersion: 'v1',
   kind: 'X',
@@ -16,7 +18,7 @@ function why(plural: string, ...found: readonly LiveObject[]): Promise<string | 
     ...EMPTY_KUBERNETES.objects,
     list: async (of: { readonly plural: string }) => (of.plural === plural ? found : []),
   };
-  return whyStorageWaits(objects, {});
+  return whyStorageWaits(objects, { now: NOW });
 }
 
 const ceph = (health: string, ...codes: readonly string[]): LiveObject =>
@@ -73,6 +75,14 @@ describe('what the views of health read', () => {
     ['cephclusters', warns('POOL_FULL'), true, 'POOL_FULL'],
     ['cephclusters', warns('OSDMAP_FLAGS', 'pauserd,pausewr flag(s) set'), true, 'pauserd,pausewr flag(s) set'],
     ['cephclusters', warns('OSDMAP_FLAGS', 'noout flag(s) set'), false, 'noout flag(s) set'],
+    ['cephclusters', warns('OSDMAP_FLAGS', 'noscrub,nodeep-scrub flag(s) set'), undefined, ''],
+    ['cephclusters', warns('OSDMAP_FLAGS', 'noout,noscrub flag(s) set'), false, 'noout,noscrub flag(s) set'],
+    [
+      'cephclusters',
+      said('HEALTH_ERR', { AUTH_INSECURE_SERVICE_KEY_TYPE: { message: 'old keys' } }),
+      false,
+      'old keys',
+    ],
     ['cephclusters', warns('OSD_NEARFULL'), false, 'OSD_NEARFULL'],
     ['cephclusters', warns('PG_DEGRADED'), false, 'PG_DEGRADED'],
     ['cephclusters', warns('RECENT_CRASH'), undefined, ''],
@@ -88,16 +98,37 @@ describe('what the views of health read', () => {
       apiVersions: async () => STORAGE_GATES.map(({ apiVersion }) => apiVersion),
       list: async (of: { readonly plural: string }) => (of.plural === plural ? [object] : []),
     };
-    const { troubles } = await readStorage(objects, {});
+    const { troubles } = await readStorage(objects, { now: NOW });
 
     expect(troubles).toMatchObject(isOutage === undefined ? [] : [{ isOutage, quotes: quote ? [quote] : [] }]);
     expect(await why(plural, object)).toBe(troubles[0]?.text);
   });
 
+  test.each([
+    { checkedMinutesAgo: 1, returnedMinutesAgo: 60, isOpen: true },
+    { checkedMinutesAgo: 11, returnedMinutesAgo: 60, isOpen: false },
+    { checkedMinutesAgo: 2, returnedMinutesAgo: 1, isOpen: false },
+  ])('only a fresh status of Ceph opens the gate: %o', async ({ checkedMinutesAgo, returnedMinutesAgo, isOpen }) => {
+    const ago = (minutes: number): string => new Date(NOW - minutes * 60_000).toISOString();
+    const ready = { type: 'Ready', status: 'True', lastTransitionTime: ago(returnedMinutesAgo) };
+    const lists: Record<string, readonly LiveObject[]> = {
+      cephclusters: [live({ status: { ceph: { health: 'HEALTH_OK', lastChecked: ago(checkedMinutesAgo) } } })],
+      nodes: [live({ status: { conditions: [ready] } })],
+    };
+    const objects = {
+      ...EMPTY_KUBERNETES.objects,
+      list: async (of: { readonly plural: string }) => lists[of.plural] ?? [],
+    };
+
+    expect(await whyStorageWaits(objects, { now: NOW })).toBe(
+      isOpen ? undefined : 'Rook does not report the health of the Ceph cluster x',
+    );
+  });
+
   test('a cluster without such storage is only asked for its APIs', async () => {
     const objects = { ...EMPTY_KUBERNETES.objects, apiVersions: async () => ['v1'], list: () => expect.unreachable() };
 
-    expect(await readStorage(objects, {})).toEqual({ troubles: [] });
+    expect(await readStorage(objects, { now: NOW })).toEqual({ troubles: [] });
   });
 });
 

@@ -5,15 +5,18 @@
 import type { Longhorn } from '../drain/longhorn.ts';
 import { map, number, objects as records, text } from '../objects.ts';
 import type { KubernetesCallOptions, LiveObject, ObjectServer } from '../port.ts';
+import { judgeCeph, MAX_STATUS_AGE_MS } from './ceph.ts';
 import { LONGHORN_API, readLonghorn, whyDiskNotReady } from './longhorn-disks.ts';
 
-interface Verdict {
+export interface Verdict {
   /** Stays the same while the trouble lasts. */
   readonly text: string;
   /** The storage's own words, which may hold changing figures. */
   readonly quotes: readonly string[];
   /** Data cannot be read or written. Otherwise the storage only cannot lose another node. */
   readonly isOutage: boolean;
+  /** The storage reports an error that Ichor does not know as an outage. */
+  readonly isOtherError?: true;
 }
 
 export interface StorageTrouble extends Verdict {
@@ -33,7 +36,7 @@ interface StorageGate {
   readonly apiVersion: string;
   readonly plural: string;
   /** Undefined when all is well. */
-  judge(object: LiveObject): Verdict | undefined;
+  judge(object: LiveObject, freshSince: number): Verdict | undefined;
 }
 
 export const STORAGE_GATES: readonly StorageGate[] = [
@@ -42,25 +45,26 @@ export const STORAGE_GATES: readonly StorageGate[] = [
   { name: 'cnpg', apiVersion: 'postgresql.cnpg.io/v1', plural: 'clusters', judge: judgePostgres },
 ];
 
-type GateOptions = KubernetesCallOptions & { readonly skips?: (gate: string) => boolean };
+type StorageOptions = KubernetesCallOptions & { readonly now: number };
+type GateOptions = StorageOptions & { readonly skips?: (gate: string) => boolean };
 
 /** For a gate. It lists every kind whatever discovery says, and reads Longhorn's disks only to explain a troubled volume. */
 export async function readGatedStorage(
   server: ObjectServer,
-  { skips = () => false, ...options }: GateOptions,
+  { skips = () => false, now, ...options }: GateOptions,
 ): Promise<StorageState> {
   const gates = STORAGE_GATES.filter(({ name }) => !skips(name));
-  const troubles = await readTroubles(server, gates, options);
+  const troubles = await readTroubles(server, gates, { now, ...options });
   if (troubles.every(({ gate }) => gate !== 'longhorn')) return { troubles };
   return { troubles, longhorn: await readLonghorn(server, options) };
 }
 
 /** For the views of health. A cluster without such storage answers one request. */
-export async function readStorage(server: ObjectServer, options: KubernetesCallOptions): Promise<StorageState> {
+export async function readStorage(server: ObjectServer, { now, ...options }: StorageOptions): Promise<StorageState> {
   const served = await server.apiVersions(options);
   const gates = STORAGE_GATES.filter(({ apiVersion }) => served.includes(apiVersion));
   const [troubles, longhorn] = await Promise.all([
-    readTroubles(server, gates, options),
+    readTroubles(server, gates, { now, ...options }),
     served.includes(LONGHORN_API) ? readLonghorn(server, options) : undefined,
   ]);
   return { troubles, ...(longhorn && { longhorn }) };
@@ -69,15 +73,34 @@ export async function readStorage(server: ObjectServer, options: KubernetesCallO
 async function readTroubles(
   server: ObjectServer,
   gates: readonly StorageGate[],
-  options: KubernetesCallOptions,
+  { now, ...options }: StorageOptions,
 ): Promise<readonly StorageTrouble[]> {
-  const read = async ({ name: gate, apiVersion, plural, judge }: StorageGate): Promise<readonly StorageTrouble[]> =>
-    (await server.list({ apiVersion, plural }, options)).flatMap((object) => {
+  const read = async ({ name: gate, apiVersion, plural, judge }: StorageGate): Promise<readonly StorageTrouble[]> => {
+    const found = await server.list({ apiVersion, plural }, options);
+
+    // Only Rook dates its status.
+    const isDated = gate === 'ceph' && found.length > 0;
+    const freshSince = Math.max(now - MAX_STATUS_AGE_MS, isDated ? await lastReturnOfNode(server, options) : 0);
+
+    return found.flatMap((object) => {
       const { name, namespace = 'default' } = object.metadata;
-      const verdict = judge(object);
+      const verdict = judge(object, freshSince);
       return verdict === undefined ? [] : { ...verdict, gate, namespace, name };
     });
+  };
+
   return (await Promise.all(gates.map(read))).flat();
+}
+
+/** When the last Node has become Ready. A status from before that says nothing of the daemons on it. */
+async function lastReturnOfNode(server: ObjectServer, options: KubernetesCallOptions): Promise<number> {
+  const nodes = await server.list({ apiVersion: 'v1', plural: 'nodes' }, options);
+  const times = nodes
+    .flatMap((node) => records(map(node, 'status')['conditions']))
+    .filter(({ type, status }) => type === 'Ready' && status === 'True')
+    .map((condition) => Date.parse(text(condition, 'lastTransitionTime') ?? '') || 0);
+
+  return Math.max(0, ...times);
 }
 
 /** Undefined if all is healthy, or no such storage is installed. */
@@ -108,39 +131,6 @@ function judgeLonghorn(volume: LiveObject): Verdict | undefined {
   return robustness === 'degraded' || robustness === 'faulted'
     ? { text: `the Longhorn volume ${name} is ${robustness}`, quotes, isOutage: robustness === 'faulted' }
     : undefined;
-}
-
-/** Codes of `ceph health detail` that forbid taking another host down. Others, such as a recent crash, can remain for weeks. */
-const CEPH_CODES =
-  /^(PG_|OSD_|OSDMAP_FLAGS|MON_DOWN|OBJECT_|MDS_ALL_DOWN|MDS_DEGRADED|POOL_FULL|SLOW_OPS|MGR_DOWN|FS_DEGRADED)/;
-/** Codes that do not affect redundancy. */
-const CEPH_HARMLESS = /^(PG_NOT_(DEEP_)?SCRUBBED|OSD_SLOW_PING)/;
-/** Codes under which clients' reads or writes block, although Ceph may only warn. */
-const CEPH_OUTAGE = /^(PG_AVAILABILITY|OSD_FULL|POOL_FULL|OBJECT_UNFOUND|MDS_ALL_DOWN)$/;
-const CEPH_BLOCKING_FLAG = /\b(pauserd|pausewr|full)\b/;
-
-/** Rook reports a Ceph that does not answer as HEALTH_ERR, with the code `error` (rook pkg/operator/ceph/cluster/cephstatus.go). */
-function judgeCeph(cluster: LiveObject): Verdict | undefined {
-  const [ceph, { name }] = [map(map(cluster, 'status'), 'ceph'), cluster.metadata];
-  const [health, details] = [text(ceph, 'health'), map(ceph, 'details')];
-  if (health === undefined) {
-    const quotes = [text(map(cluster, 'status'), 'message') ?? ''].filter(Boolean);
-    return { text: `Rook does not report the health of the Ceph cluster ${name}`, quotes, isOutage: false };
-  }
-  const found = Object.keys(details).filter((code) => CEPH_CODES.test(code) && !CEPH_HARMLESS.test(code));
-  if (health === 'HEALTH_OK' || (health === 'HEALTH_WARN' && found.length === 0)) return undefined;
-  const messageOf = (code: string): string => text(map(details, code), 'message') ?? '';
-  const grave = Object.keys(details).filter(
-    (code) =>
-      CEPH_OUTAGE.test(code) ||
-      (code === 'OSDMAP_FLAGS' && CEPH_BLOCKING_FLAG.test(messageOf(code))) ||
-      (health === 'HEALTH_ERR' && text(map(details, code), 'severity') !== 'HEALTH_WARN'),
-  );
-  return {
-    text: `the Ceph cluster ${name} reports ${[health, ...found].join(' ')}`,
-    quotes: [...new Set([...grave, ...found])].map(messageOf).filter(Boolean),
-    isOutage: health === 'HEALTH_ERR' || grave.length > 0,
-  };
 }
 
 function judgePostgres(cluster: LiveObject): Verdict | undefined {

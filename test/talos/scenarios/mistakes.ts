@@ -97,7 +97,7 @@ export const correctionWithoutApi: Scenario = {
     await lab.machines.stop('cp-1');
     await lab.machines.start('cp-1');
 
-    const codes = new Set<number>();
+    const codes = new Set<number | null>();
     await lab.eventually(async () => {
       const { code, text } = await lab.start('doctor').ended;
       codes.add(code);

@@ -14,7 +14,9 @@ export const storageDegraded: Rule = {
   remedy: WAIT,
   texts: { assumed: ['PG_DEGRADED', 'Degraded data redundancy'] },
   find(evidence) {
-    const troubles = (evidence.kubernetes?.storage?.troubles ?? []).filter(({ isOutage }) => !isOutage);
+    const troubles = (evidence.kubernetes?.storage?.troubles ?? []).filter(
+      ({ isOutage, isOtherError }) => !isOutage && isOtherError !== true,
+    );
     const [count] = curesOfKind(evidence, 'too-few-nodes');
     return byStorage(troubles, evidence, {
       longhorn:

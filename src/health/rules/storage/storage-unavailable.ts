@@ -10,6 +10,10 @@ const ADVICE = {
   cnpg: 'Bring back the node or volume of an instance, or restore the database from its backup.',
 };
 
+const OTHER_ADVICE = {
+  ceph: "Ceph may still serve all data. Look the error up in Ceph's manual, under health checks.",
+};
+
 /** It follows nothing, so that the storage's own reason is shown beside a node that is down. */
 export const storageUnavailable: Rule = {
   id: 'storage-unavailable',
@@ -22,9 +26,18 @@ export const storageUnavailable: Rule = {
   remedy: 'If it is full, add a disk or delete data. Otherwise bring back its nodes and disks, and delete no replica.',
   texts: { assumed: ['OSD_FULL', 'full osd(s)', 'PG_AVAILABILITY'] },
   find(evidence) {
-    const reported = (evidence.kubernetes?.storage?.troubles ?? []).filter(({ isOutage }) => isOutage);
+    const troubles = evidence.kubernetes?.storage?.troubles ?? [];
+    const reported = troubles.filter(({ isOutage }) => isOutage);
     const unnoticed = strandedVolumes(evidence).filter(({ name }) => reported.every((one) => one.name !== name));
-    return byStorage([...reported, ...unnoticed], evidence, ADVICE);
+    const otherErrors = troubles.filter(({ isOtherError }) => isOtherError);
+
+    return [
+      ...byStorage([...reported, ...unnoticed], evidence, ADVICE),
+      ...byStorage(otherErrors, evidence, OTHER_ADVICE).map((found) => ({
+        ...found,
+        message: 'Ceph reports an error',
+      })),
+    ];
   },
 };
 

@@ -63,6 +63,8 @@ async function whyGatesWait(node: string | undefined, context: StepContext): Pro
   if (node === undefined || confirmed.has(SKIP_GATES)) return undefined;
   const skips = skippedGates(confirmed);
   const { objects } = requireKubernetes(context);
-  const storage = hasOtherNodes(observation) ? await whyStorageWaits(objects, { skips, signal }) : undefined;
+  const storage = hasOtherNodes(observation)
+    ? await whyStorageWaits(objects, { skips, now: observation.at, signal })
+    : undefined;
   return storage ?? gates?.({ node, when: 'before', skips }, signal);
 }

@@ -167,7 +167,9 @@ export class NodeClearing {
     // Storage cannot recover on a cordoned node, so skip the check. It runs again before the next disruption.
     const asksStorage = hasOtherNodes(observation) && !(when === 'after' && this.#wasCordoned);
     const skipsStorage = when === 'before' ? storageSkippedBefore(this.#deps.step, tools.confirmed) : skips;
-    const storage = asksStorage ? await readGatedStorage(objects, { skips: skipsStorage, signal }) : undefined;
+    const storage = asksStorage
+      ? await readGatedStorage(objects, { skips: skipsStorage, now: observation.at, signal })
+      : undefined;
     if (storage?.longhorn !== undefined) this.wipeGate.adviseCures(storage.longhorn);
     const closed = storage && whyGateIsClosed(storage);
     if (closed !== undefined) return `${closed}${cordonsText(observation)}`;

@@ -218,7 +218,7 @@ async function storageFindings(
   const gated = steps.filter((step) => isDrained(step, observation) || traitsOf(step).takesVolumeDown);
   if (gated.length === 0 || !hasOtherNodes(observation)) return [];
   const skips = (gate: string): boolean => gated.every((step) => storageSkippedBefore(step, confirmed)(gate));
-  const why = await whyStorageWaits(objects, { skips, signal }).catch(() => undefined);
+  const why = await whyStorageWaits(objects, { skips, now: observation.at, signal }).catch(() => undefined);
   signal.throwIfAborted();
   if (why === undefined) return [];
   const offer = steps.some(isWipe) ? '' : ' To skip the wait, add `--confirm skip:gates`.';

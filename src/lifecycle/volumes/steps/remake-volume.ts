@@ -234,10 +234,12 @@ async function whyStorageNeedsIt(step: RemakeStep, context: StepContext): Promis
   const isAlone = cluster.nodes.length === 1 && !hasOtherNodes(observation);
   const objects = kubernetes?.()?.objects;
   if (objects === undefined || isAlone) return undefined;
-  return whyStorageWaits(objects, { skips: storageSkippedBefore(step, confirmed), signal }).catch((reason: unknown) => {
-    signal.throwIfAborted();
-    return messageOf(reason);
-  });
+  return whyStorageWaits(objects, { skips: storageSkippedBefore(step, confirmed), now: observation.at, signal }).catch(
+    (reason: unknown) => {
+      signal.throwIfAborted();
+      return messageOf(reason);
+    },
+  );
 }
 
 /** Drains the node, removes its etcd member if any, wipes the volume and reboots. */
