@@ -172,7 +172,7 @@ const PASSES: readonly Pass[] = [
   versionOwnerFindings,
   planReadBacks,
   ({ input, steps }) => (steps.length === 0 ? [] : newerReleaseFindings(input)),
-  ({ input }) => releaseFindings(input),
+  ({ input, findings }) => (findings.some(({ severity }) => severity === 'error') ? [] : releaseFindings(input)),
   firecrackerFindings,
   tailscaleFindings,
   planWhatStays,
