@@ -162,3 +162,15 @@ test.each([
 test('a known secret is hidden even if it looks like the name of a Secret', () => {
   expect(createRedactor(['media/plex-claim']).redact('secret="media/plex-claim"')).toBe(`secret="${REDACTED}"`);
 });
+
+test("an imported argument or manifest leaves Kubernetes' own words readable", () => {
+  const { redact } = createRedactor([
+    'manager',
+    'kube-system',
+    'apiVersion: v1\nkind: ConfigMap\ndata: { a: hunter2 }',
+  ]);
+  const text = 'apiVersion: v1alpha1, kube-system/kube-controller-manager';
+
+  expect(redact(text)).toBe(text);
+  expect(redact('manager, data: { a: hunter2 }')).toBe(`${REDACTED}, ${REDACTED}`);
+});

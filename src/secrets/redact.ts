@@ -31,12 +31,15 @@ const COMMAND_START = /(?:(?:^ *|`|: +)(?:ichor|kubectl|talosctl) [^`]*|--confir
 /** A letter or digit at the end, unless it ends a colour code or an escape such as `\n`. */
 const WORD_END = /[A-Za-z\d](?<!\[\d+m|\\[nrt])$/;
 
+/** Ichor prints these itself. An import makes a variable of every argument, also of one such as `manager`. */
+const KUBERNETES_NAMES = ['kube-system', 'kube-controller-manager', 'cert-manager'];
+
 const DIGEST_DIGITS = 12;
 
 export function createRedactor(values: Iterable<string> = []): Redactor {
   const secrets = new SecretMatcher();
   const withheld = new SecretMatcher();
-  const publicNames = new Set(['true', 'false', 'null', REDACTED, '(secret)']);
+  const publicNames = new Set(['true', 'false', 'null', REDACTED, '(secret)', ...KUBERNETES_NAMES]);
   let digestOfWithheld: ((text: string) => string) | undefined;
 
   const matchesIn = (matcher: SecretMatcher, text: string, isIdentifier: boolean): readonly Match[] =>

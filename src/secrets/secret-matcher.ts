@@ -116,6 +116,9 @@ function urlForms(text: string): readonly string[] {
   return [loose, strict, strict.replaceAll('%20', '+')];
 }
 
+/** A line that only says what kind of object a manifest has. */
+const TYPE_LINE = /^(?:- )?(?:apiVersion|kind): [\w./]+$/;
+
 /** The parts that are secret on their own: the second half of `id.secret`, `USER:PASSWORD` or `NAME=SECRET`, or else each long line. */
 function piecesOf(value: string): readonly string[] {
   const half = /^[a-z0-9]{6}\.([a-z0-9]{16})$/.exec(value) ?? /^[^\s:=/]+[:=](?!\/)(\S{12,})$/.exec(value);
@@ -123,7 +126,7 @@ function piecesOf(value: string): readonly string[] {
   return value
     .split('\n')
     .map((line) => line.trim())
-    .filter((line) => line.length >= MIN_PIECE_LENGTH);
+    .filter((line) => line.length >= MIN_PIECE_LENGTH && !TYPE_LINE.test(line));
 }
 
 function pemLines(pem: string): readonly string[] {
