@@ -156,6 +156,9 @@ export function settingText(difference: ConfigDifference): string {
   if (change === 'added') return `add ${name}${to === SECRET ? ' (value not shown)' : shown(to)}`;
   const lines = difference.content?.lines;
   if (lines !== undefined) return `change ${name} (${lines}; text not shown)`;
+  // The user's own text is shown, even if the one that it replaces is not.
+  if (from === SECRET && to !== undefined && to !== SECRET) return `${name}: ${from} -> ${to}`;
+
   const isShown = from !== to && [from, to].every((value) => value !== undefined && value !== SECRET);
   return isShown ? `${name}: ${from} -> ${to}` : `change ${name} (value not shown)`;
 }

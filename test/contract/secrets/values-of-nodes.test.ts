@@ -161,3 +161,11 @@ test('`import live` copies free text only if the user names its setting', async 
   expect(file()).toContain('tcp://first.logs.test:514');
   await ichor('plan');
 });
+
+test("a plan shows the user's own text in place of one that it hides", async () => {
+  const { ichor, edit } = await operatorShell(fileWith({ udev: { rules: ['KERNEL=="old"'] } }));
+  await ichor('apply --yes');
+  await edit('"old"', '"new"');
+
+  expect(await ichor('plan', 2)).toContain('(secret) -> KERNEL=="new"');
+});
