@@ -30,6 +30,7 @@ import {
   variableNotes,
   withReferences,
   type SecretVariable,
+  exposedVariableNotes,
 } from '../../spec/import/secret-variables.ts';
 import { isControlledByKey, type Key } from '../../spec/import/settings.ts';
 import { specText } from '../../spec/import/write-spec.ts';
@@ -91,6 +92,8 @@ export interface ConfigsInput {
   readonly variables?: readonly SecretVariable[];
   /** Values of the project's encrypted files, which the cluster file must not show. */
   readonly encryptedValues?: readonly SecretVariable[];
+  /** What variables have filled in a running cluster, by its own record. */
+  readonly variableValues?: readonly string[];
   /** Set only when importing a running cluster. */
   readonly addons?: RunningAddons;
   readonly notes?: readonly ImportNote[];
@@ -124,10 +127,13 @@ export async function importConfigs(input: ConfigsInput, tools: ImportTools): Pr
       { ...rendering, ...images },
       tools,
     );
+    // A key takes no reference, so a setting with such a value is better off in a patch.
+    const exposed = exposedVariableNotes(report.text, input.variableValues ?? []);
+
     return {
-      report: { ...report, bundle: own },
+      report: { ...report, bundle: own, notes: [...report.notes, ...exposed] },
       keys: replaceableKeys(made.draft),
-      errors: await countErrors(report.findings, cluster, tools),
+      errors: exposed.length + (await countErrors(report.findings, cluster, tools)),
     };
   });
   return withChainFindings(imported, tools);
@@ -176,6 +182,7 @@ async function completeDraft(
     {
       secret: [...(input.variables ?? []), ...bundleVariables(bundle, input.paths)],
       nonSecret: [],
+      variableValues: input.variableValues ?? [],
       ...(input.paths.variables !== undefined && { targetFile: input.paths.variables }),
     },
   );

@@ -20,6 +20,7 @@ import {
 } from './list-nodes.ts';
 import { readNode, type RunningNode } from './read-node.ts';
 import { schematicEntries } from './schematics.ts';
+import { readVariableValues } from './variable-values.ts';
 
 export interface SilentNode extends ListedNode {
   readonly why: string;
@@ -46,10 +47,13 @@ export async function readCluster(access: ClusterAccess): Promise<Omit<ConfigsIn
     what: 'its list of nodes',
     reason: `it could not be read (${why})${likely}. If a node is missing from the cluster file, add it with --nodes`,
   }));
-  return {
-    ...toConfigsInput(nodes, [...notes, ...missingNotes(missing, access)]),
-    addons: await readRunningAddons(access, nodes),
-  };
+  const input = toConfigsInput(nodes, [...notes, ...missingNotes(missing, access)]);
+  const [addons, variableValues] = await Promise.all([
+    readRunningAddons(access, nodes),
+    readVariableValues(access, nodes),
+  ]);
+
+  return { ...input, addons, variableValues };
 }
 
 export async function surveyCluster(access: ClusterAccess): Promise<Survey> {

@@ -150,9 +150,12 @@ function isPublic({ redactor }: IchorContext, { config }: RunningConfig, differe
   const patches = patchesFor(config, [placeOf(difference)]);
   const leaves = patches.flatMap((patch) => leavesOfDocument(difference.document, patch));
 
+  // Under `to`, a number or a single word counts as a value, and not as an id.
+  const quoted = { patches, to: leaves.map(({ text }) => text) };
+
   return (
     leaves.every(({ document, keys }) => visibilityOf(settingAt(document, keys)) === 'public') &&
-    redactor.redactForStorage(patches) === patches
+    redactor.redactForStorage(quoted) === quoted
   );
 }
 

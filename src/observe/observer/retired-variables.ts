@@ -102,6 +102,18 @@ function markedParts(text: string, marks: ReadonlySet<string>, digest: Digest): 
   return parts.filter((part) => marks.has(markOf(part, digest)));
 }
 
+/** The values of variables, present or former, that are a part of these values of a config. */
+export async function variablesInValues(
+  values: readonly string[],
+  objects: ObjectServer,
+  digest: Digest,
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  const marks = new Set(await readMarks(objects, signal));
+
+  return [...new Set(values.flatMap((text) => markedParts(text, marks, digest)))];
+}
+
 /**
  * The values of variables that these log lines quote, present or former. A log outlives an edit: Talos logs a search domain or a time server when
  * it sets one. Logs are long, so only whole words and runs of words are compared.

@@ -11,6 +11,7 @@ import { VARIABLES } from '../patch-variables.ts';
 import { sameJson, type DraftPatch, type SpecDraft } from './draft.ts';
 import type { ImportNote } from './note.ts';
 import { plainDocuments, type PlainMap } from './plain-yaml.ts';
+import { variableNameFor } from './variable-names.ts';
 import { hiddenPartsOfClearValue, hiddenPartsOfForeignValue, type HiddenPart } from './hidden-values.ts';
 import { valuesOfPatch, type PatchValue } from './patch-values.ts';
 
@@ -45,6 +46,8 @@ export interface KnownVariables {
   readonly targetFile?: string;
   /** The texts of decrypted files, which are hidden whole in whatever patch they stand. */
   readonly decryptedTexts?: readonly string[];
+  /** What variables have filled before, which is hidden in public settings too. */
+  readonly variableValues?: readonly string[];
 }
 
 /** Replaces secrets with variable references, creating a variable for each unknown secret. */
@@ -115,6 +118,19 @@ export function exposedSecretNotes(text: string, encrypted: readonly SecretVaria
     }));
 }
 
+/** Reports the lines of a cluster file that have what a variable once filled. */
+export function exposedVariableNotes(text: string, variableValues: readonly string[]): readonly ImportNote[] {
+  const values = variableValues.filter((value) => value.length >= MIN_VALUE_LENGTH);
+  const lines = values.length === 0 ? [] : text.split('\n');
+
+  return lines.flatMap((line, index): readonly ImportNote[] => {
+    if (!values.some((value) => wordPattern(value).test(line))) return [];
+
+    const reason = 'a variable has filled it before, but its key does not accept a reference';
+    return [{ kind: 'secret', place: `line ${index + 1} of the cluster file`, what: 'a value', reason }];
+  });
+}
+
 /** Whether the value is still in a text, as a whole word. */
 export function containsVariableValue(text: string, { value }: SecretVariable): boolean {
   return value !== undefined && wordPattern(value).test(text);
@@ -154,7 +170,7 @@ function withVariablesForSecrets(patch: DraftPatch, node: string, names: Variabl
 
       const isForeign = names.isDecrypted(value.text) || (patch.isForeign === true && !isNumber(scalar, value));
       const parts = isForeign
-        ? hiddenPartsOfForeignValue(value)
+        ? [...hiddenPartsOfForeignValue(value), ...names.variableValuesIn(value)]
         : [...hiddenPartsOfClearValue(value), ...names.secretsOfClearFiles(value.text)];
       if (parts.length === 0) continue;
 
@@ -201,17 +217,21 @@ class VariableNames {
   readonly #nonSecret: readonly SecretVariable[];
   readonly #targetFile: string | undefined;
   readonly #decryptedTexts: readonly string[];
+  readonly #variableValues: readonly string[];
   /** The node or role whose value was the first to get each name. */
   readonly #firstNodes = new Map<string, string>();
   readonly #used = new Map<string, SecretVariable>();
   /** Names that the patches already use as `${NAME}` for something else. */
   readonly #reservedNames: ReadonlySet<string>;
 
-  constructor({ secret, nonSecret, targetFile, decryptedTexts = [] }: KnownVariables, written: ReadonlySet<string>) {
+  constructor(known: KnownVariables, written: ReadonlySet<string>) {
+    const { secret, nonSecret, targetFile, decryptedTexts = [], variableValues = [] } = known;
+
     // Longest first, because one value may contain another.
     this.#known = secret.toSorted((left, right) => (right.value?.length ?? 0) - (left.value?.length ?? 0));
     this.#nonSecret = nonSecret;
     this.#targetFile = targetFile;
+    this.#variableValues = variableValues;
     this.#decryptedTexts = decryptedTexts.map((text) => text.trim());
     this.#reservedNames = new Set([...written].filter((name) => !secret.some((variable) => variable.name === name)));
   }
@@ -241,6 +261,15 @@ class VariableNames {
 
   isDecrypted(text: string): boolean {
     return this.#decryptedTexts.includes(text.trim());
+  }
+
+  /** Other settings are hidden whole. */
+  variableValuesIn(value: PatchValue): readonly HiddenPart[] {
+    if (visibilityOf(value.setting) !== 'public') return [];
+
+    return this.#variableValues
+      .filter((text) => text.length >= MIN_VALUE_LENGTH && value.text.includes(text))
+      .map((text) => ({ text, name: variableNameFor(value) }));
   }
 
   /** The values in the text that came from variables such as `DB_PASSWORD`. Their file is not encrypted, but Git may ignore it. */
