@@ -126,8 +126,10 @@ export function exposedVariableNotes(text: string, variableValues: readonly stri
   return lines.flatMap((line, index): readonly ImportNote[] => {
     if (!values.some((value) => wordPattern(value).test(line))) return [];
 
-    const reason = 'a variable has filled it before, but its key does not accept a reference';
-    return [{ kind: 'secret', place: `line ${index + 1} of the cluster file`, what: 'a value', reason }];
+    const [, key = 'a value'] = /^[\s-]*([a-z]+):/i.exec(line) ?? [];
+    const reason =
+      'it has the value of a former variable in the clear, since this key takes no reference. Before you commit the file, move that entry into a patch, as `${NAME}`';
+    return [{ kind: 'check', place: `line ${index + 1} of the cluster file`, what: key, reason }];
   });
 }
 
@@ -285,7 +287,7 @@ class VariableNames {
     const same = [...this.#known, ...this.#used.values(), ...this.#nonSecret].find(({ value }) => value === text);
 
     const variable = same ?? {
-      name: this.#freeName(wanted, node),
+      name: this.#freeName(this.#withoutVariableValues(wanted), node),
       value: text,
       setting: settingLabel(setting),
       ...(this.#targetFile !== undefined && { file: this.#targetFile }),
@@ -297,6 +299,14 @@ class VariableNames {
 
   used(): readonly SecretVariable[] {
     return [...this.#used.values()].toSorted((left, right) => (left.name < right.name ? -1 : 1));
+  }
+
+  /** A name is made from a document's name or a file's path, which a variable may have filled. */
+  #withoutVariableValues(name: string): string {
+    const hidden = new Set(this.#variableValues.flatMap((value) => value.toUpperCase().split(/[^A-Z\d]+/)));
+    const words = name.split('_').filter((word) => !hidden.has(word));
+
+    return words.length === 0 || /^\d/.test(words[0] ?? '') ? ['VALUE', ...words].join('_') : words.join('_');
   }
 
   #freeName(wanted: string, node: string): string {

@@ -105,9 +105,9 @@ describe.each(FORMS)('$name', (form) => {
     await life.inspect();
     await life.applyFile(edited, '-o json');
     await life.inspectBriefly();
-    await life.importAll();
+    const report = await life.importAll();
     const firstPlan = await cluster.run('plan -f imported/cluster/cluster.yaml');
-    expect(firstPlan.code, firstPlan.output).toBe(0);
+    expect(firstPlan.code, `${report}\n${firstPlan.output}`).toBe(0);
 
     cluster.beginStage('removed values');
     cluster.writeClusterFile({});
@@ -265,17 +265,22 @@ async function beginLife(talos: string, origin: Origin) {
       for (const command of AFTER_RUN) await cluster.run(command);
     },
 
-    async importAll(): Promise<void> {
+    /** Resolves with the report of the import from the cluster. */
+    async importAll(): Promise<string> {
       rmSync(join(cluster.folder, 'imported'), { recursive: true, force: true });
       for (const source of ['cluster', 'talosctl'])
         mkdirSync(join(cluster.folder, 'imported', source), { recursive: true });
       cluster.write('rendered/controlplane.yaml', await cluster.activeConfig());
 
-      await cluster.run('import cluster --talosconfig talosconfig --to imported/cluster/cluster.yaml');
+      const command = 'import cluster --talosconfig talosconfig --to imported/cluster/cluster.yaml';
+      const { output } = await cluster.run(command);
+
       await cluster.run(
         'import talosctl rendered --offline --to imported/talosctl/cluster.yaml --secrets-to imported/talosctl/secrets.sops.yaml',
       );
       await cluster.run(`import live ${NODE} --dry-run`);
+
+      return output;
     },
   };
 }

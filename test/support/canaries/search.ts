@@ -50,12 +50,27 @@ function decodings(content: Buffer, depth = 0): readonly string[] {
 }
 
 /** Whether the rule of secrecy lets the canary appear for this audience. */
-function mayAppear(canary: Canary, origin: Origin, { audience, isPrintedUnknowingly }: Sighting): boolean {
-  if (audience === 'cluster file') return isPublic(canary);
+function mayAppear(canary: Canary, origin: Origin, sighting: Sighting): boolean {
+  const { audience, isPrintedUnknowingly } = sighting;
+
   if (NAMES.is(canary)) return true;
+  if (audience === 'cluster file')
+    return isPublic(canary) && (origin !== 'reference' || !hasRecord(sighting) || ONLY_AS_KEY.has(canary));
   if (origin === 'reference') return isPrintedUnknowingly === true && isPublic(canary);
 
   return isPublic(canary) || (origin === 'clear' && audience === 'review');
+}
+
+/** An import can write these only under `certSANs`, which takes no reference. Its report names the line. */
+const ONLY_AS_KEY = matchSettings(
+  'machine.certSANs',
+  'cluster.apiServer.certSANs',
+  'KubeAPIServerConfig.certExtraSANs',
+);
+
+/** An import of files cannot know what a reference has filled, and neither can one of values that were sent by hand. */
+function hasRecord({ occasion }: Sighting): boolean {
+  return occasion.startsWith('edited values: ichor import cluster');
 }
 
 /** Without a file, the names of the cluster and of its nodes come from the configs. No report can be read without them. */

@@ -15,7 +15,7 @@ const PATCH = {
   },
 };
 
-async function clusterWithVariables() {
+async function clusterWithVariables(patch: object = PATCH) {
   const cluster = await watchedCluster('v1.13.9');
   const read = (name: string): string => readFileSync(join(cluster.folder, name), 'utf8');
   const write = (name: string, text: string): void => writeFileSync(join(cluster.folder, name), text, { mode: 0o600 });
@@ -23,7 +23,7 @@ async function clusterWithVariables() {
   const plain = read('cluster.yaml');
   const variables = Object.fromEntries(Object.keys(VALUES).map((name) => [name, { file: `${name}.txt` }]));
   for (const [name, value] of Object.entries(VALUES)) write(`${name}.txt`, value);
-  write('cluster.yaml', plain + stringify({ variables, patches: [PATCH] }));
+  write('cluster.yaml', plain + stringify({ variables, patches: [patch] }));
 
   const applied = await cluster.run('apply --yes');
   expect(applied.code, applied.output).toBe(0);
@@ -41,6 +41,16 @@ test('`import cluster` makes variables of them again, and its first plan is empt
   expect(read('new/cluster.yaml') + report.output).not.toMatch(/hidden\.example|73915/);
   expect(read('new/cluster.yaml')).toContain('tier: db');
   expect(await run('plan -f new/cluster.yaml')).toMatchObject({ code: 0 });
+});
+
+test('`import cluster` names the line of a key that takes no reference', async () => {
+  const { run } = await clusterWithVariables({ machine: { certSANs: ['talos.${DOMAIN}'] } });
+  await run('talosconfig --to talosconfig');
+
+  const { output } = await run('import cluster --talosconfig talosconfig --to new/cluster.yaml');
+
+  expect(output).toMatch(/line \d+ of the cluster file.*certSANs.*former variable/s);
+  expect(output).not.toContain('hidden.example');
 });
 
 test.each([false, true])(
