@@ -13,7 +13,8 @@ export async function readVariableValues(
   nodes: readonly RunningNode[],
 ): Promise<readonly string[]> {
   const values = nodes.flatMap(({ config }) => config.documents).flatMap(({ value }) => valuesOfPatch(value));
-  const texts = new Set(values.filter(({ setting }) => visibilityOf(setting) === 'public').map(({ text }) => text));
+  const publicValues = values.filter(({ setting }) => visibilityOf(setting) === 'public');
+  const texts = new Set([...publicValues.map(({ text }) => text), ...values.flatMap(({ keys }) => keys)]);
 
   for (const { config } of nodes.filter((node) => node.config.role === 'controlplane')) {
     try {

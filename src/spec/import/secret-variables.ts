@@ -2,7 +2,7 @@
  * Replaces secrets in imported patches with `${NAME}`, and declares their sources under `variables`. Secrets stay in plaintext only in keys
  * that accept no reference, such as addresses and names.
  */
-import { isAlias, isScalar, parseAllDocuments, type Scalar } from 'yaml';
+import { isAlias, isScalar, parseAllDocuments, visit, type Document, type Scalar } from 'yaml';
 import { isSecretVariable } from '../../base/secret-guesses.ts';
 import { settingLabel } from '../../talos/settings/setting.ts';
 import { visibilityOf } from '../../talos/settings/table.ts';
@@ -171,8 +171,9 @@ function withVariablesForSecrets(patch: DraftPatch, node: string, names: Variabl
       if (!isScalar(scalar) || scalar.value !== value.text) continue;
 
       const isForeign = names.isDecrypted(value.text) || (patch.isForeign === true && !isNumber(scalar, value));
+      const isPublic = visibilityOf(value.setting) === 'public';
       const parts = isForeign
-        ? [...hiddenPartsOfForeignValue(value), ...names.variableValuesIn(value)]
+        ? [...hiddenPartsOfForeignValue(value), ...(isPublic ? names.variableValuesIn(value) : [])]
         : [...hiddenPartsOfClearValue(value), ...names.secretsOfClearFiles(value.text)];
       if (parts.length === 0) continue;
 
@@ -183,7 +184,34 @@ function withVariablesForSecrets(patch: DraftPatch, node: string, names: Variabl
       isChanged = true;
     }
 
+  if (patch.isForeign === true)
+    for (const document of documents) isChanged = replaceInKeys(document, node, names) || isChanged;
+
   return isChanged ? documents.map((document) => document.toString({ lineWidth: 0 })).join('') : patch.text;
+}
+
+/** A variable may have filled a key too, such as a registry's host or the prefix of a label. True if a key was changed. */
+function replaceInKeys(document: Document, node: string, names: VariableNames): boolean {
+  const values = valuesOfPatch(document.toJS());
+  let isChanged = false;
+
+  visit(document, {
+    Pair(_, { key }) {
+      const below = isScalar(key) ? values.find(({ keys }) => keys.includes(String(key.value))) : undefined;
+      if (!isScalar(key) || below === undefined) return;
+
+      const asValue = { ...below, text: String(key.value) };
+      const parts = names.variableValuesIn(asValue);
+      if (parts.length === 0) return;
+
+      key.value = textWithReferences(asValue, parts, (part) => names.nameFor(part, node, asValue));
+      key.type = 'QUOTE_DOUBLE';
+      delete key.source;
+      isChanged = true;
+    },
+  });
+
+  return isChanged;
 }
 
 /** A quoted variable would turn a number into text. A rendered config quotes the digits of a password or of an environment variable. */
@@ -265,10 +293,7 @@ class VariableNames {
     return this.#decryptedTexts.includes(text.trim());
   }
 
-  /** Other settings are hidden whole. */
   variableValuesIn(value: PatchValue): readonly HiddenPart[] {
-    if (visibilityOf(value.setting) !== 'public') return [];
-
     return this.#variableValues
       .filter((text) => text.length >= MIN_VALUE_LENGTH && value.text.includes(text))
       .map((text) => ({ text, name: variableNameFor(value) }));

@@ -10,7 +10,7 @@ const VALUES = { DOMAIN: 'hidden.example', BURST: '73915' };
 const PATCH = {
   machine: {
     sysctls: { 'kernel.domainname': '${DOMAIN}' },
-    nodeLabels: { site: 'talos.${DOMAIN}', tier: 'db' },
+    nodeLabels: { site: 'talos.${DOMAIN}', tier: 'db', '${DOMAIN}/rack': 'one' },
     kubelet: { extraArgs: { 'kube-api-burst': '${BURST}' } },
   },
 };
