@@ -27,6 +27,8 @@ import { locationOf, volumeViews } from '../machine/volume-views.ts';
 import { copyFailsAsCall, emptyLogNamespaceIsInvalidArgument } from '../versions.ts';
 import { hang, type Call } from './call.ts';
 import { healthTime } from './events.ts';
+import { podCrashCount } from '../machine/crash-loop.ts';
+import { seededHex } from '../seeded.ts';
 
 export function version(call: Call): MessageInitShape<typeof VersionSchema> {
   const { run, machine } = call.view();
@@ -188,7 +190,8 @@ export function runningPods(view: RunningView): readonly PodContainer[] {
 }
 
 /** Containers of the static pods that run, or have crashed. */
-function staticContainers({ run, network }: RunningView): readonly PodContainer[] {
+function staticContainers(view: RunningView): readonly PodContainer[] {
+  const { run, network } = view;
   return Object.entries(run.staticPods)
     .filter(([, state]) => state !== 'pulling')
     .map(([name, state]) => {
@@ -196,12 +199,11 @@ function staticContainers({ run, network }: RunningView): readonly PodContainer[
       const podComponent = COMPONENTS.find((component) => component === name);
       const problem =
         state === 'crashing' && podComponent && run.config ? startProblem(run.config.facts, podComponent) : undefined;
-      return {
-        name,
-        pod,
-        problem,
-        id: `${pod}:${name}:${Buffer.from(name).toString('hex').padEnd(12, '0').slice(0, 12)}`,
-      };
+      // Each start of a crash loop is a new container.
+      const { startedAt = 0 } = run.following[name] ?? {};
+      const crash = `${startedAt}/${podCrashCount(view.now + view.machine.clockSkewMs - startedAt)}`;
+      const hex = problem === undefined ? Buffer.from(name).toString('hex') : seededHex(pod, crash, 12);
+      return { name, pod, problem, id: `${pod}:${name}:${hex.padEnd(12, '0').slice(0, 12)}` };
     });
 }
 

@@ -41,6 +41,8 @@ import {
 } from './turn.ts';
 import { pullProblem } from './pull-problem.ts';
 import { holdRestoredCa } from '../cluster/secret-objects.ts';
+import { crashService } from './crash-loop.ts';
+import { wrongEtcdValue } from './wrong-values.ts';
 
 export interface BootstrapRequest {
   readonly recoverEtcd: boolean;
@@ -170,6 +172,11 @@ export function etcdStarted(turn: Turn): void {
   const cluster = clusterOf(turn);
   const run = runOf(turn);
   if (cluster === undefined) return;
+  const lastLog = run.config && wrongEtcdValue(run.config.facts);
+  if (lastLog !== undefined) {
+    updateRun(turn, { etcd: 'failed' });
+    return crashService(turn, { id: 'etcd', job: 'etcd-start', lastLog, health: 'context deadline exceeded' });
+  }
   updateRun(turn, {
     etcdListensOn: listenSubnetsOf(turn),
     etcdStartedWith: addressesOf(turn, turn.name).map(({ ip }) => ip),

@@ -37,6 +37,8 @@ import { abortReset, failBoot, finishDrain, finishSequence, revertUpgrade } from
 import { kubeletStarted } from './kubelet.ts';
 import { isEphemeralReady, settleVolumes } from './volumes.ts';
 import { endJob, machineOf, runOf, startJob, updateRun, type Turn } from './turn.ts';
+import { crashService } from './crash-loop.ts';
+import { wrongRuntimeValue } from './wrong-values.ts';
 
 /** Ends the job and runs its action. */
 export function finishJob(turn: Turn, job: string): void {
@@ -82,9 +84,13 @@ const ACTIONS: Readonly<Record<string, (turn: Turn) => void>> = {
   cri: (turn) => {
     // CRI waits for EPHEMERAL. `reconcile` restarts this job once the volume is ready.
     if (!isEphemeralReady(machineOf(turn))) return;
+    const { config } = runOf(turn);
+    const lastLog = config && wrongRuntimeValue(config.facts);
+    recordStart(turn, 'cri');
+    if (lastLog !== undefined)
+      return crashService(turn, { id: 'cri', job: 'cri', lastLog, health: 'connection refused' });
     setService(turn, 'cri', 'Running', 'Process Process(["/bin/containerd"]) started with PID 85');
     setHealth(turn, 'cri', { healthy: true });
-    recordStart(turn, 'cri');
   },
   'kubelet-pull': (turn) => {
     storePulledImage(turn, runOf(turn).config?.facts.images.kubelet ?? 'kubelet');

@@ -4,6 +4,7 @@ import { isHealthy, setHealth, setService } from './services.ts';
 import { startProblem } from './start-problem.ts';
 import { textAt } from './tree.ts';
 import { clusterOf, endJob, machineOf, runOf, startJob, updateCluster, updateRun, type Turn } from './turn.ts';
+import { crashService } from './crash-loop.ts';
 
 /** How long a kubelet passes its health check before it starts its container manager. */
 const CONTAINER_MANAGER_MS = 5_000;
@@ -33,13 +34,12 @@ export function failKubelet(turn: Turn): void {
 }
 
 function crash(turn: Turn, line: string): void {
-  const exit = `task "kubelet" failed: exit code 1 (last log ${JSON.stringify(`E0101 10:00:00.000000     201 ${line}`)})`;
-  // Two rounds stand for the loop.
-  for (const pid of [202, 203]) {
-    setService(turn, 'kubelet', 'Waiting', `Error running Containerd(kubelet), going to restart forever: ${exit}`);
-    setService(turn, 'kubelet', 'Running', `Started task kubelet (PID ${pid}) for container kubelet`);
-  }
-  setHealth(turn, 'kubelet', { healthy: false, message: 'dial tcp 127.0.0.1:10248: connect: connection refused' });
+  crashService(turn, {
+    id: 'kubelet',
+    job: 'kubelet',
+    lastLog: `E0101 10:00:00.000000     201 ${line}`,
+    health: 'dial tcp 127.0.0.1:10248: connect: connection refused',
+  });
   const cluster = clusterOf(turn);
   if (cluster !== undefined)
     updateCluster(turn, { ...cluster, kubernetes: withoutKubelet(cluster.kubernetes, turn.name, turn.now) });

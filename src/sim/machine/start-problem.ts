@@ -4,6 +4,7 @@ import { argumentProblem, gateRemovedIn, type KubernetesComponent } from '../../
 import { isAtLeastMinor } from '../../catalog/version.ts';
 import { componentImage, type Component } from './component-config.ts';
 import { DEFAULT_TAG, type ConfigFacts } from './config.ts';
+import { wrongValue } from './wrong-values.ts';
 
 const NAMES: Readonly<Record<Component | 'kubelet', KubernetesComponent>> = {
   kubelet: 'kubelet',
@@ -37,7 +38,7 @@ export function startProblem(facts: ConfigFacts, component: Component | 'kubelet
   if (api !== undefined) return `group version ${api} that has not been registered`;
   const gates = (extraArgs['feature-gates'] ?? '').split(',').map((text) => text.split('=')[0] ?? '');
   const gate = gates.find((name) => gateRemovedIn(name, version) !== undefined);
-  return gate === undefined ? undefined : `unrecognized feature gate: ${gate}`;
+  return gate === undefined ? wrongValue(facts, component) : `unrecognized feature gate: ${gate}`;
 }
 
 /** Extracts `v1.36.3` from `ghcr.io/siderolabs/kubelet:v1.36.3-slim@sha256:…`. */

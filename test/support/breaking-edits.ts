@@ -1,0 +1,79 @@
+/** Edits that `ichor check` passes, and with which a component fails on real Talos and on the simulator alike. */
+
+export interface BreakingEdit {
+  readonly breaks: string;
+  readonly patch: object;
+  /** A config has this text only with the edit. */
+  readonly mark: string;
+  /** The component's own words. */
+  readonly cause: RegExp;
+  readonly needsReboot?: true;
+}
+
+function kubeletConfig(extraConfig: object): object {
+  return { machine: { kubelet: { extraConfig } } };
+}
+
+function argument(component: string, name: string, value: string): Pick<BreakingEdit, 'patch' | 'mark'> {
+  return { patch: { cluster: { [component]: { extraArgs: { [name]: value } } } }, mark: `${name}:` };
+}
+
+export const BREAKING_EDITS = {
+  reservation: {
+    breaks: 'kubelet',
+    patch: kubeletConfig({ systemReserved: { memory: '512MB' } }),
+    mark: '512MB',
+    cause: /failed to parse quantity/,
+  },
+  evictionSignal: {
+    breaks: 'kubelet',
+    patch: kubeletConfig({ evictionHard: { 'memory.availble': '100Mi' } }),
+    mark: 'memory.availble',
+    cause: /unsupported eviction signal/,
+  },
+  messageSize: {
+    breaks: 'cri',
+    patch: {
+      apiVersion: 'v1alpha1',
+      kind: 'CRICustomizationConfig',
+      name: 'messages',
+      content: '[grpc]\n  max_recv_message_size = "16MB"\n',
+    },
+    mark: 'max_recv_message_size',
+    cause: /cri keeps crashing/,
+  },
+  compaction: {
+    breaks: 'etcd',
+    ...argument('etcd', 'auto-compaction-mode', 'hourly'),
+    cause: /etcd keeps crashing.*auto-compaction-mode/,
+    needsReboot: true,
+  },
+  admissionPlugin: {
+    breaks: 'kube-apiserver',
+    ...argument('apiServer', 'disable-admission-plugins', 'PodSecurityPolicy'),
+    cause: /plugin .*PodSecurityPolicy.* is unknown/,
+  },
+  tlsVersion: {
+    breaks: 'kube-apiserver',
+    ...argument('apiServer', 'tls-min-version', 'TLS1.3'),
+    mark: 'TLS1.3',
+    cause: /unknown tls version/,
+  },
+  controller: {
+    breaks: 'kube-controller-manager',
+    ...argument('controllerManager', 'controllers', '*,tokenclener'),
+    mark: 'tokenclener',
+    cause: /is not in the list of known controllers/,
+  },
+  renewDeadline: {
+    breaks: 'kube-scheduler',
+    ...argument('scheduler', 'leader-elect-renew-deadline', '60s'),
+    cause: /must be greater than RenewDeadline/i,
+  },
+  dnsAddress: {
+    breaks: 'DNS',
+    patch: { machine: { kubelet: { clusterDNS: ['10.96.0.53'] } } },
+    mark: '10.96.0.53',
+    cause: /cannot resolve the names of Services/,
+  },
+} as const satisfies Record<string, BreakingEdit>;
