@@ -182,7 +182,7 @@ test('the preview lists pods that have no other replica, fit nowhere else, or ha
     'n/db-0 has a volume on this node, and waits until the node is back',
     'no other node can take n/big (requests, taints, node selector), so there is an outage until this node is back',
     'n/one, n/db, n/big, n/two have no other ready replica, so there is an outage until a new pod has started',
-    'n/bare stops with the node: without a controller nothing starts a copy elsewhere',
+    'n/bare is lost with the node: without a controller nothing starts a copy elsewhere',
     'the emptyDir data of n/alone is deleted',
     'n/alone has /var/mnt/data of this node (hostPath): on another node that data is missing',
   ]);

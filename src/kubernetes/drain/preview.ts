@@ -331,11 +331,11 @@ function replicaRemarks(
 function unmanagedRemarks(node: string, pods: readonly PlacedPod[]): readonly DrainRemark[] {
   const unmanaged = pods.filter((pod) => pod.node === node && stopsWithNode(pod) && pod.controller === undefined);
   if (unmanaged.length === 0) return [];
-  const stop = plural(unmanaged.length, 'stops', 'stop');
+  const verb = plural(unmanaged.length, 'is', 'are');
   return [
     remark(
       'no-replica',
-      `${namesOf(unmanaged)} ${stop} with the node: without a controller nothing starts a copy elsewhere`,
+      `${namesOf(unmanaged)} ${verb} lost with the node: without a controller nothing starts a copy elsewhere`,
     ),
   ];
 }

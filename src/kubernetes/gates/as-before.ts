@@ -115,6 +115,8 @@ function otherPods(pods: readonly PlacedPod[]): ReadonlyMap<string, number> {
   const ready = new Map<string, number>();
   for (const pod of pods) {
     if (pod.isMirror || EXCLUDED_OWNER_KINDS.has(pod.controller?.kind ?? '') || pod.phase === 'Succeeded') continue;
+    // Nothing starts such a pod again.
+    if (pod.controller === undefined && pod.phase === 'Failed') continue;
     const name = podOwnerName(pod);
     ready.set(name, (ready.get(name) ?? 0) + Number(pod.isReady));
   }

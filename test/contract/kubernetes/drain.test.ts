@@ -227,3 +227,21 @@ describe('a worker that is rebooted', () => {
     expect(await cordons()).toEqual(OPEN);
   });
 });
+
+test('the plan of an only node says that a pod without a controller is lost', async () => {
+  const alone = await operatorWorld({ controlPlanes: 1 });
+  await alone.apply();
+  alone.put('/api/v1/namespaces/default/pods/shell', {
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { name: 'shell', namespace: 'default' },
+    spec: { nodeName: 'cp-1', containers: [{ name: 'a', image: 'example.org/a:1' }] },
+    status: { phase: 'Running' },
+  });
+
+  const { findings } = await alone.preview({ verb: 'reboot', node: 'cp-1' });
+
+  expect(findings.find(({ rule }) => rule === 'drain-outage')?.message).toMatch(
+    /down until it is back: (?!.*shell.*lost).*; those without a controller are lost: default\/shell$/,
+  );
+});

@@ -287,6 +287,12 @@ function nodeDrainFindings(
 
 const MAX_NAMED_PODS = 5;
 
+function podList(pods: ClusterLoad['pods']): string {
+  const more = pods.length > MAX_NAMED_PODS ? ` and ${pods.length - MAX_NAMED_PODS} more` : '';
+
+  return `${pods.slice(0, MAX_NAMED_PODS).map(podName).join(', ')}${more}`;
+}
+
 /** Reports the pods that stop with an undrained node. Without evictions, budgets are not enforced. */
 function podOutageFindings(
   name: string,
@@ -296,13 +302,17 @@ function podOutageFindings(
   const leaving = pods.filter((pod) => pod.node === node.name && stopsWithNode(pod));
   if (leaving.length === 0) return [];
   const broken = budgets.filter((budget) => leaving.some((pod) => budgetSelectsPod(budget, pod))).map(podName);
-  const named = leaving.slice(0, MAX_NAMED_PODS).map(podName).join(', ');
-  const more = leaving.length > MAX_NAMED_PODS ? ` and ${leaving.length - MAX_NAMED_PODS} more` : '';
+  const returning = leaving.filter(({ controller }) => controller !== undefined);
+  const lost = leaving.filter(({ controller }) => controller === undefined);
+  const fates = [
+    ...(returning.length === 0 ? [] : [`they are down until it is back: ${podList(returning)}`]),
+    ...(lost.length === 0 ? [] : [`those without a controller are lost: ${podList(lost)}`]),
+  ];
   const kept = broken.length === 0 ? '' : `. These budgets are not enforced: ${broken.join(', ')}`;
   return [
     {
       ...byRule('drain-outage'),
-      message: `${name}: no other node can take its pods, so they are down until it is back: ${named}${more}${kept}`,
+      message: `${name}: no other node can take its pods, so ${fates.join('; ')}${kept}`,
       node: name,
     },
   ];
