@@ -71,10 +71,11 @@ export function assembleCluster(input: AssembleInput): {
 }
 
 function limitsOf(written: DocumentInput['limits'], nodes: readonly NodeSpec[]): Limits {
-  const { maxUnavailable = 1, canary, waves, windows, upgradeOnlyControlPlane } = written ?? {};
+  const { maxUnavailable = 1, canary, waves, windows, upgradeOnlyControlPlane, onFailure } = written ?? {};
   return {
     maxUnavailable,
     ...(upgradeOnlyControlPlane === 'unattended' && { upgradeOnlyControlPlane }),
+    ...(onFailure === 'revert' && { onFailure }),
     ...(canary === undefined ? {} : { canary }),
     ...(waves === undefined ? {} : { waves: waves.map((wave) => waveOf(wave, nodes)) }),
     ...(windows === undefined ? {} : { windows: windows.map(readWindow) }),

@@ -277,6 +277,8 @@ export interface Limits {
   readonly canary?: string;
   /** Groups of nodes that are changed in order. Nodes in no wave come last. */
   readonly waves?: readonly Wave[];
+  /** Set if a run takes back a change that breaks its node or the pod test. */
+  readonly onFailure?: 'revert';
   /** Set if an unattended run may upgrade Talos on the only control plane, in its window. */
   readonly upgradeOnlyControlPlane?: 'unattended';
   /** The times at which nodes may be disrupted. Default: any time. */

@@ -20,7 +20,10 @@ export async function disruptingOnce<T>(
   const disruptive = new Set(
     plans.filter(({ impact }) => !['none', 'live', 'restart', 'network'].includes(impact)).map(({ id }) => id),
   );
-  const started = own.filter(({ kind, step = '' }) => kind === 'step-started' && disruptive.has(step));
+  // A revert is as disruptive as the step that it takes back.
+  const started = own.filter(
+    ({ kind, step = '' }) => kind === 'step-started' && disruptive.has(step.replace(/^revert\//, '')),
+  );
   const most = Math.max(0, ...started.map(({ node }) => started.filter((other) => other.node === node).length));
   // After a kill or a fault, a run asks LifecycleService with empty requests whether its installer still runs.
   const probed = atStart.flatMap(({ name, run: boot }) => {

@@ -58,7 +58,7 @@ import type { TalosCredentials, TalosNodeSession } from '../../src/talos-api/por
 import { silentContext } from './cli-in-process.ts';
 import { fileOf, type Shape } from './cluster-shape.ts';
 import { disruptingOnce } from './disrupting-once.ts';
-import { clockOfRun, traceEvent } from './fault-schedules.ts';
+import { clockOfRun, fileOfSchedule, refuseRevertInSchedule, traceEvent } from './fault-schedules.ts';
 import type { WorldMachines } from './saved-world.ts';
 import type { Operation, RunRequest, RunResult } from '../../src/lifecycle/core/runner/operation.ts';
 import { operations, type Operations } from '../../src/lifecycle/subjects.ts';
@@ -190,7 +190,8 @@ export async function operatorWorld(
   file: string | Shape | Parameters<typeof loadFile>[0],
   options: WorldOptions = {},
 ): Promise<OperatorWorld> {
-  const source = typeof file === 'string' ? { text: file } : 'text' in file ? file : { text: fileOf(file) };
+  const given = typeof file === 'string' ? { text: file } : 'text' in file ? file : { text: fileOf(file) };
+  const source = { ...given, text: fileOfSchedule(given.text) };
   const cluster = await loadedFiles(JSON.stringify(source), () => loadFile(source));
   const { computer = 'here' } = options;
   const clock = options.inside?.clock ?? createVirtualClock();
@@ -304,7 +305,9 @@ export async function operatorWorld(
       writeKept: options.writeKept ?? (async () => cluster.keep?.file ?? ''),
     });
     try {
-      return await disruptingOnce(simulation, events, () => clock.run(task(opened)));
+      const result = await disruptingOnce(simulation, events, () => clock.run(task(opened)));
+      refuseRevertInSchedule(events);
+      return result;
     } finally {
       await opened.close();
     }

@@ -61,6 +61,26 @@ const SLOWEST_S: Partial<Record<keyof Latencies, number>> = {
   upgrade: 180,
 };
 
+let isInSchedule = false;
+
+/** Every schedule runs with `limits.onFailure: revert`. */
+export function fileOfSchedule(text: string): string {
+  if (!isInSchedule || text.includes('onFailure')) return text;
+
+  return /^limits: \{/m.test(text)
+    ? text.replace(/^limits: \{/m, '$& onFailure: revert,')
+    : `${text}\nlimits: { onFailure: revert }\n`;
+}
+
+/** The changes of a schedule are all sound, so no fault may make a run take one back. */
+export function refuseRevertInSchedule(events: readonly RunEvent[]): void {
+  const revert = events.find(({ step }) => step?.startsWith('revert/'));
+  const failure = events.find((event) => event.kind === 'step-failed');
+
+  if (isInSchedule && revert !== undefined)
+    throw new Error(`${revert.step} took a sound change back: ${failure?.message}`);
+}
+
 let latencies: Partial<Latencies> = {};
 
 /** Those of the schedule that is being tried; the simulator's own outside of one. */
@@ -85,7 +105,12 @@ function drawLatencies(seed: number): Partial<Latencies> {
 
 export async function assertSchedules<Ts>(property: fc.IAsyncProperty<Ts>, numRuns: number): Promise<void> {
   const endRealPacing = useRealPacing();
-  await checkSchedules(property, numRuns).finally(endRealPacing);
+  isInSchedule = true;
+
+  await checkSchedules(property, numRuns).finally(() => {
+    isInSchedule = false;
+    endRealPacing();
+  });
 }
 
 async function checkSchedules<Ts>(property: fc.IAsyncProperty<Ts>, numRuns: number): Promise<void> {

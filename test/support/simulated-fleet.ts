@@ -19,6 +19,7 @@ import { createInProcessKubernetesConnector } from '../../src/kubernetes/in-proc
 import { createInProcessConnector } from '../../src/talos-api/in-process.ts';
 import { onceFor } from '../../src/base/once.ts';
 import { minPauseMs } from './pacing.ts';
+import type { ImageContent } from '../../src/sim/machine/turn.ts';
 
 export type SimulatedFleet = Awaited<ReturnType<typeof simulatedFleet>>;
 
@@ -55,7 +56,11 @@ export async function simulatedFleet(
     states.push(structuredClone(state));
   }
   const clock = createSteppedClock();
-  const simulations = states.map((state) => createSimulation({ clock, seed: state.seed, machines: [], state }));
+  const images = new Map<string, ImageContent>();
+  const imageSource = async (reference: string) => images.get(reference);
+  const simulations = states.map((state) =>
+    createSimulation({ clock, seed: state.seed, machines: [], state, imageSource }),
+  );
   const ports = portsOf(clock, simulations);
   const environment = (computer: string): Environment => {
     const stateFolder = join(folder, 'state', computer);
@@ -68,6 +73,8 @@ export async function simulatedFleet(
     environment,
     clock,
     texts,
+    /** What installers hold, by reference. Any other is a plain Talos. */
+    images,
     write,
     simulation: (name: string): Simulation => simulations[Object.keys(sizes).indexOf(name)] as Simulation,
     /** It makes progress only while the clock is asked to move. */

@@ -12,6 +12,7 @@ import {
   traitsOf,
   UNATTENDED_COMMAND,
   unattendedSubplan,
+  type HeldEdit,
   type Plan,
 } from '../../lifecycle/core/index.ts';
 import { isHolderOf } from '../../observe/facts/holder.ts';
@@ -20,10 +21,11 @@ import type { Actor, ActorContext } from '../watch/extension-points.ts';
 import { digestOfSpec } from '../watch/spec-digest.ts';
 import { shortCommit } from '../../base/git-history.ts';
 import { troubleText, type ApplyStatus, type ClusterState, type Problem } from '../watch/state.ts';
-import type { Attempt, attempt } from './attempt.ts';
+import { hasOnlyHeldWork, pendingHold } from './hold.ts';
+import type { Attempt, attempt, AttemptOptions } from './attempt.ts';
 import { rewrittenHint, type Branch } from './branch.ts';
 import { rolloutWaitReason, type RolloutOrder } from './order.ts';
-import { digestOfSteps, readApplyRecord, writeApplyRecord, type ApplyRecord } from './record.ts';
+import { digestOfSteps, readApplyRecord, writeApplyRecord, type ApplyRecord, type Hold } from './record.ts';
 import { applyCommand, describeRemainingWork } from './remainder.ts';
 import { bootBeforeUpgrade, whyUpgradeFailed, type NodeBoot } from './own-node.ts';
 
@@ -73,6 +75,8 @@ class Decision {
   #record: ApplyRecord | undefined;
   /** Goes into the next record. */
   #beforeUpgrade: NodeBoot | undefined;
+  /** Goes into the next record. */
+  #editHold: Hold | undefined;
 
   constructor(turn: ActorContext, options: ApplierOptions, memory: ClusterRetryState) {
     const { spec, plan, observation } = turn.poll;
@@ -86,15 +90,19 @@ class Decision {
     const { state, poll, environment } = this.#context;
     if (this.#memory.unsaved !== undefined) await this.#save(this.#memory.unsaved);
     this.#record = await readApplyRecord(environment.store.records, state.name);
+    this.#editHold = pendingHold(this.#record?.hold, poll);
     const behind = await this.#staleCommitStatus();
     if (behind !== undefined) return this.#hold(behind);
     const { plan, conditions } = poll;
     if (isEmpty(plan) && barringFindings(plan).length === 0 && isSettled(conditions)) return this.#noteApplied();
-    if (this.#currentRecord?.state === 'failed') return this.#hold(this.#failure(this.#currentRecord.message ?? ''));
+    if (this.#currentRecord?.state === 'failed')
+      return this.#hold(this.#failure(this.#currentRecord.message ?? '', this.#currentRecord));
     this.#beforeUpgrade = this.#currentRecord?.beforeUpgrade;
     const failedBoot = this.#beforeUpgrade && whyUpgradeFailed(this.#beforeUpgrade, plan, poll.observation);
     if (failedBoot !== undefined) return this.#handleRunResult({ kind: 'failed', message: failedBoot });
     if (this.#currentRecord?.state === 'applied') await this.#write('drifted');
+    if (this.#editHold?.revision === this.#revision && hasOnlyHeldWork(this.#allowedPlan, this.#editHold))
+      return this.#hold(this.#heldEditStatus(this.#editHold));
     if (this.#allowedPlan.steps.length === 0) return this.#report(this.#remainderStatus(this.#allowedPlan));
     // Apply nothing while newer files are invalid: they may revert this change.
     if (state.fileError !== undefined)
@@ -121,6 +129,7 @@ class Decision {
 
   async #noteApplied(): Promise<boolean> {
     const hasRun = this.#record?.state === 'begun' || this.#record?.state === 'failed';
+    this.#editHold = undefined;
     if (this.#currentRecord?.state !== 'applied') await this.#write('applied');
     this.#memory.pause = undefined;
     const status = { state: 'applied', message: 'the cluster is healthy and matches the cluster file' } as const;
@@ -157,10 +166,25 @@ class Decision {
     // A refused run is usually refused again, so keep reporting its problem during the retry.
     if (this.#memory.pause?.revision !== this.#revision)
       this.#report({ state: 'running', message: `${counted(length, 'step')} to run` });
-    const result = await this.#options.attempt(this.#context, 'all');
+    const result = await this.#options.attempt(this.#context, 'all', this.#attemptOptions());
     // The watcher has outlived this run, so a later reboot has another cause.
     if (boot !== undefined && ['ended', 'refused'].includes(result.kind)) this.#beforeUpgrade = undefined;
     return this.#handleRunResult(result);
+  }
+
+  #attemptOptions(): AttemptOptions {
+    const hold = this.#editHold;
+    const onChecked = (edits: readonly HeldEdit[]): void => {
+      this.#editHold = hold && edits.length > 0 ? { ...hold, edits, revision: this.#revision } : undefined;
+    };
+
+    let hasFailed = false;
+    const onFailure = (message: string): void => {
+      if (!hasFailed) this.#report({ state: 'failed', message, fix: this.#earlyFixText() });
+      hasFailed = true;
+    };
+
+    return { hold: hold && { edits: hold.edits, onChecked }, onFailure };
   }
 
   async #handleRunResult(result: Attempt): Promise<boolean> {
@@ -186,8 +210,11 @@ class Decision {
     if (kind === 'busy') return this.#report({ state: 'waiting', message });
     if (kind === 'refused')
       return this.#report(this.#startBackoff({ state: 'held', message, fix: this.#manualFixText([], hint) }));
-    this.#report(this.#failure(message));
-    this.#memory.unsaved = { ...this.#buildRecord('failed'), message };
+    const { hasBreak, heldEdits } = result;
+    if (heldEdits !== undefined)
+      this.#editHold = { edits: [...(this.#editHold?.edits ?? []), ...heldEdits], message, revision: this.#revision };
+    this.#report(this.#failure(message, result));
+    this.#memory.unsaved = { ...this.#buildRecord('failed'), message, hasBreak };
     await this.#save(this.#memory.unsaved);
     return true;
   }
@@ -221,7 +248,31 @@ class Decision {
     return { state: 'waiting', message: `nothing is left to run, but the cluster is not healthy yet${why}` };
   }
 
-  #failure(message: string): StatusReport {
+  /** The alert goes out before the run knows what the nodes are left with. */
+  #earlyFixText(): string {
+    const doctor = `ichor doctor --file ${shellWord(this.#context.state.file)}`;
+
+    return `Correct the cause; \`${doctor}\` shows what is broken now. ${this.#wayBackText()}`;
+  }
+
+  #wayBackText(): string {
+    return this.#context.poll.spec.limits.onFailure === 'revert'
+      ? 'The log says what the run has taken back.'
+      : 'A change that breaks a node stays, unless the file has `limits.onFailure: revert`.';
+  }
+
+  #heldEditStatus({ message }: Hold): StatusReport {
+    return {
+      state: 'held',
+      message: `it still has an edit that failed before: ${message}`,
+      fix: 'Correct that edit, or take it out of the file. It is not sent again as it is.',
+    };
+  }
+
+  #failure(message: string, { hasBreak }: Pick<ApplyRecord, 'hasBreak'>): StatusReport {
+    if (hasBreak === true)
+      return { state: 'failed', message, fix: `Correct the edit, or take it out of the file. ${this.#wayBackText()}` };
+
     const again = this.#options.branch === undefined ? 'change the file' : 'push a commit, even an empty one';
     return {
       state: 'failed',
@@ -271,7 +322,7 @@ class Decision {
   }
 
   #buildRecord(state: ApplyRecord['state']): ApplyRecord {
-    return { v: 1, revision: this.#revision, line: this.#options.branch?.line, state };
+    return { v: 1, revision: this.#revision, line: this.#options.branch?.line, state, hold: this.#editHold };
   }
 
   #write(state: ApplyRecord['state'], unfinished?: ApplyRecord['unfinished']): Promise<void> {

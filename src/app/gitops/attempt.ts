@@ -15,25 +15,55 @@ export type Attempt =
   /** The run was stopped because newer files arrived. The next run finishes any work that is still needed. */
   | { readonly kind: 'superseded' }
   /** `busy`: another run holds the cluster. `refused`: no step started, and the cause may be temporary. Both are retried; `failed` is not. */
-  | { readonly kind: 'busy' | 'refused' | 'failed'; readonly message: string; readonly hint?: string | undefined };
+  | ({
+      readonly kind: 'busy' | 'refused' | 'failed';
+      readonly message: string;
+      readonly hint?: string | undefined;
+    } & Pick<RunResult, 'hasBreak' | 'heldEdits'>);
+
+export interface AttemptOptions {
+  readonly hold?: Parameters<typeof convergeUnattended>[2];
+  /** Called as soon as a step fails, while the run may still be taking its change back. */
+  readonly onFailure?: (message: string) => void;
+}
 
 /** Performs one unattended run. Errors are returned as part of the result, never thrown. */
-export async function attempt(turn: ActorContext, work: 'all' | 'leftovers'): Promise<Attempt> {
+export async function attempt(
+  turn: ActorContext,
+  work: 'all' | 'leftovers',
+  options: AttemptOptions = {},
+): Promise<Attempt> {
   const { host, superseded } = turn;
   // A newer version of the cluster files aborts a full run, but not a run that only cleans up.
-  const signal = work === 'all' ? AbortSignal.any([host.signal, superseded]) : host.signal;
-  const result = await runUnattended({ ...turn, host: { ...host, signal } }, work);
+  const outdated = new AbortController();
+  const stop = (): void => outdated.abort(superseded.reason);
+  if (work === 'all' && superseded.aborted) stop();
+  if (work === 'all') superseded.addEventListener('abort', stop, { once: true });
+
+  // Only this run has the former config, so newer files wait for its way back.
+  const onFailure = (message: string): void => {
+    if (turn.poll.spec.limits.onFailure === 'revert') superseded.removeEventListener('abort', stop);
+    options.onFailure?.(message);
+  };
+
+  const signal = AbortSignal.any([host.signal, outdated.signal]);
+  const result = await runUnattended({ ...turn, host: { ...host, signal } }, work, { ...options, onFailure });
+  superseded.removeEventListener('abort', stop);
+
   return result.kind === 'interrupted' && !host.signal.aborted && signal.aborted ? { kind: 'superseded' } : result;
 }
 
 async function runUnattended(
   { host, poll, state, environment }: ActorContext,
   work: 'all' | 'leftovers',
+  { hold, onFailure }: AttemptOptions,
 ): Promise<Attempt> {
   let hasBegun = false;
   const lastWaits = new Map<string | undefined, string>();
   const sink = (event: RunEvent): void => {
     hasBegun ||= event.kind === 'step-started';
+    // A refusal may only mean that another run holds the cluster.
+    if (event.kind === 'step-failed' && event.code !== 'refused') onFailure?.(event.message);
     // A wait is logged once it takes longer than expected, and again when its cause changes.
     if (event.kind === 'step-waiting' && event.sinceMs > event.expectedMs && lastWaits.get(event.step) !== event.what) {
       lastWaits.set(event.step, event.what);
@@ -43,7 +73,7 @@ async function runUnattended(
     if (text !== undefined) host.say(text);
   };
   // Ignore the health of image and feature components, since the run installs them.
-  const operation = convergeUnattended(work, isSettled(poll.conditions.filter(({ stage }) => stage !== 'parts')));
+  const operation = convergeUnattended(work, isSettled(poll.conditions.filter(({ stage }) => stage !== 'parts')), hold);
   try {
     const result = await operate(host, { cluster: poll.spec, environment, sink }, operation, {
       commit: state.revision,
@@ -55,13 +85,22 @@ async function runUnattended(
 }
 
 export function classifyRunResult(
-  { exit, error, message, hint, outcomes, plan }: RunResult,
+  { exit, error, message, hint, outcomes, plan, hasBreak, heldEdits }: RunResult,
   hasBegun: boolean,
 ): Attempt {
   // A failed step counts even if the run was stopped afterwards.
   const [failure] = outcomes.flatMap((one) =>
     one.kind === 'failed' && !(one.error instanceof BusyError) ? one.error : [],
   );
+  // The run's own message also says what was taken back.
+  if (hasBreak === true)
+    return {
+      kind: 'failed',
+      message: exit === 130 ? (failure?.message ?? message) : message,
+      hint,
+      hasBreak,
+      ...(heldEdits && { heldEdits }),
+    };
   if (failure !== undefined) return { kind: 'failed', message: failure.message, hint: failure.hint };
   if (exit === 130) return { kind: 'interrupted' };
   if (error !== undefined) return classifyRunError(error, hasBegun);

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import * as z from 'zod';
 import { IchorError } from '../../base/errors.ts';
 import { refuseNewerFormat } from '../../base/format-version.ts';
-import { traitsOf, type Step } from '../../lifecycle/core/index.ts';
+import { traitsOf, type HeldEdit, type Step } from '../../lifecycle/core/index.ts';
 import type { Records } from '../../store/records.ts';
 import type { Redactor } from '../../secrets/redact.ts';
 import type { NodeBoot } from './own-node.ts';
@@ -23,6 +23,19 @@ export interface ApplyRecord {
   readonly unfinished?: { readonly steps: string; readonly starts: number } | undefined;
   /** The only control plane before a run that may upgrade it. It stays if the watcher dies with that node. */
   readonly beforeUpgrade?: NodeBoot | undefined;
+  /** The failed run has broken something, so the same files must not be sent again. */
+  readonly hasBreak?: boolean | undefined;
+  /** It outlives its revision. */
+  readonly hold?: Hold | undefined;
+}
+
+/** The edits that a run has taken back. */
+export interface Hold {
+  readonly edits: readonly HeldEdit[];
+  /** The message of that run's failure. */
+  readonly message: string;
+  /** The last revision in which a run has found the edits unchanged. */
+  readonly revision: string;
 }
 
 const schema = z.object({
@@ -33,6 +46,16 @@ const schema = z.object({
   message: z.string().optional(),
   unfinished: z.object({ steps: z.string(), starts: z.number() }).optional(),
   beforeUpgrade: z.object({ node: z.string(), bootId: z.string(), talos: z.string() }).optional(),
+  hasBreak: z.boolean().optional(),
+  hold: z
+    .object({
+      edits: z.array(
+        z.object({ node: z.string(), settings: z.record(z.string(), z.string()), target: z.string().optional() }),
+      ),
+      message: z.string(),
+      revision: z.string(),
+    })
+    .optional(),
 });
 
 /** Rejects if the record is unreadable, since it may mark the commit as failed. */

@@ -50,6 +50,7 @@ import { spreadDns } from './spread-dns.ts';
 import { asWritten } from '../../observe/machine-config/as-written.ts';
 import { hasUndecidedFailure } from '../../health/failing-controllers.ts';
 import { isObstacle } from '../../health/run-causes.ts';
+import { unchangedEdits, withHeldEdits, type HeldEdit } from '../core/plan/held-edits.ts';
 
 /** How long to wait after the last step for components that start on their own, such as CoreDNS. */
 const HEALTH_TIMEOUT_MS = 10 * 60_000;
@@ -87,6 +88,7 @@ export function converge({ nodes, rebuilds }: ConvergeWork = {}): Operation {
         return keepDrained(due, (input.cluster.gates ?? []).length > 0);
       }),
     perform,
+    afterFailure,
     endsAfter: powersClusterOff,
     async end(run) {
       if (powersClusterOff(run.plan)) return endBeforeTransport(run);
@@ -109,15 +111,28 @@ export function converge({ nodes, rebuilds }: ConvergeWork = {}): Operation {
   };
 }
 
+/** The edits that an earlier unattended run has taken back. */
+interface EditHold {
+  readonly edits: readonly HeldEdit[];
+  /** Gets those that the file still has unchanged. */
+  onChecked(edits: readonly HeldEdit[]): void;
+}
+
 /**
  * Runs `apply` unattended. With `leftovers`, does nothing but clean up after an interrupted run. If the cluster was already unhealthy, skips the
  * wait for cluster health, which would not show whether the run worked.
  */
-export function convergeUnattended(work: 'all' | 'leftovers', wasHealthy: boolean): Operation {
+export function convergeUnattended(work: 'all' | 'leftovers', wasHealthy: boolean, hold?: EditHold): Operation {
   return {
     ...converge(),
     command: UNATTENDED_COMMAND,
     isUnattended: true,
+    async completeInput(deps, given, signal) {
+      const edits = unchangedEdits(hold?.edits ?? [], given);
+      hold?.onChecked(edits);
+
+      return withChainFindings(deps, withHeldEdits(given, edits), signal);
+    },
     plan(input) {
       const whole = planCluster(input);
       if (work === 'all') return holdSteps(whole, { ...input, begun: begunNodes(input) });
@@ -151,7 +166,7 @@ async function endRebuild({ parts: deps, input, signal }: Run, { nodes, rebuilds
 }
 
 async function perform(run: Run, begun: ReadonlySet<string> = new Set()): Promise<readonly StepOutcome[]> {
-  const { parts: deps, input, steps, request, progress, signal } = run;
+  const { parts: deps, input, steps, request, signal } = run;
   await validateOnNodes(run);
   // Record which settings come from the file before sending any, in case the run is killed.
   await deps.recordApplied?.('begun', input.observation, signal, steps);
@@ -171,12 +186,18 @@ async function perform(run: Run, begun: ReadonlySet<string> = new Set()): Promis
   if (!isCommitRecorded) await recordCommit(run);
   await recordRootSync(run, outcomes);
   if (refusal !== undefined) throw refusal;
-  if (outcomes.some(({ kind }) => kind === 'failed')) {
-    const hasUnsent = outcomes.some(({ kind, step }) => kind !== 'done' && (traitsOf(step).sends ?? []).length > 0);
-    if (hasUnsent || input.observation.kubernetes.kind === 'unread') await recordAppliedAfterFailure(deps, signal);
-    progress.conditions = await deps.verify(0, signal);
-  }
   return outcomes;
+}
+
+async function afterFailure(
+  { parts: deps, input, progress, signal }: Run,
+  outcomes: readonly StepOutcome[],
+): Promise<void> {
+  const hasUnsent = outcomes.some(({ kind, step }) => kind !== 'done' && (traitsOf(step).sends ?? []).length > 0);
+  const isRecordStale = hasUnsent || progress.heldEdits !== undefined || input.observation.kubernetes.kind === 'unread';
+  if (isRecordStale) await recordAppliedAfterFailure(deps, signal);
+
+  progress.conditions = await deps.verify(0, signal);
 }
 
 /** Records what a failed round has really applied. Kubernetes, which stores the record, may have come up only during that round. */

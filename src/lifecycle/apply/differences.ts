@@ -34,6 +34,7 @@ import { patchesMention } from '../../spec/patched.ts';
 import { INSTALL_DISK } from '../../talos/settings/rows/storage.ts';
 import { HOSTNAME } from '../../talos/settings/rows/network.ts';
 import { isSentAsRepair } from '../core/step/repairs.ts';
+import { WHY_HELD } from '../core/plan/held-edits.ts';
 
 interface LaterStages {
   /** The same run upgrades Kubernetes after this plan's steps. */
@@ -212,6 +213,7 @@ function whyNotApplied(node: string, difference: ConfigDifference, blockers: Cha
   const { change, effect, mayGo } = difference;
   if (isKubernetesImage(difference))
     return whyBlocked ?? 'the Kubernetes version changes once nothing blocks its upgrade';
+  if (difference.wasTakenBack === true) return WHY_HELD;
   if (difference.awaitsUpgrade === true)
     return 'the change is applied once the node runs the Talos version in the cluster file';
   const isSent = effect !== undefined && SENDABLE_EFFECTS.includes(effect.kind);

@@ -20,9 +20,9 @@ export function changeText(difference: ConfigDifference): string {
 
 /** False for a difference that another step kind applies, or that has no effect on a running node. */
 export function isSendable(difference: ConfigDifference, config: ConfigObservation): boolean {
-  const { isInert, wasFound, isUndecided, awaitsUpgrade, place } = difference;
+  const { isInert, wasFound, isUndecided, awaitsUpgrade, wasTakenBack, place } = difference;
   if (
-    (isInert ?? wasFound ?? isUndecided ?? awaitsUpgrade) ||
+    (isInert ?? wasFound ?? isUndecided ?? awaitsUpgrade ?? wasTakenBack) ||
     place === undefined ||
     isImageRelated(config, difference)
   )

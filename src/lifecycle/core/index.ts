@@ -65,3 +65,4 @@ export type { BootServers } from './step/step-context.ts';
 export { refusalOf } from './plan/refusal.ts';
 export { refusalUnderPods } from './runner/mount-guard.ts';
 export { nodeObjectName, volumeAt } from './step/volume-paths.ts';
+export { isEditPending, upgradeTargetOf, type HeldEdit } from './plan/held-edits.ts';

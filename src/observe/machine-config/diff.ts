@@ -62,6 +62,8 @@ export interface ConfigDifference {
   readonly wasFound?: true;
   /** The cluster file does not ask for this change, and Ichor cannot read the record that tells whether the file once had the setting. */
   readonly isUndecided?: true;
+  /** The change has broken a node before, so this unattended run does not send it. */
+  readonly wasTakenBack?: true;
 }
 
 export interface SettingDifference extends Omit<ConfigDifference, 'place'> {

@@ -114,6 +114,12 @@ export const CLUSTER_KEYS: KeyEntries = {
     '[{ hours: "02:00-05:00", timezone: UTC }]',
     'none',
   ],
+  'limits.onFailure': [
+    'With `revert`, a run takes back a change that breaks its node or the pod test, and waits until the node is sound again. With `stop`, the change stays.',
+    '`stop`',
+    'revert',
+    'none',
+  ],
   'limits.upgradeOnlyControlPlane': [
     'With `unattended`, `ichor watch --apply` upgrades Talos on the only control plane: in its maintenance window, after a verified backup off that node. A failed boot needs the console.',
     '`ask`',

@@ -206,6 +206,11 @@ export const CONFIG_RULES = {
     'Define it under `variables`, or list it under `literal`.',
     'advice',
   ],
+  'way-back': [
+    'notice',
+    'With `limits.onFailure: revert`, the plan says which changes a failure takes back, and which it cannot.',
+    'Apply a change that cannot be taken back by itself, and while you can watch it.',
+  ],
   'setting-stays': [
     'notice',
     'The kernel, a device, the Node or running pods keep a value that the edit changes or removes.',

@@ -42,7 +42,8 @@ export function nextAlertState(before: AlertState, { state, problems, now, after
     if (firing.has(key) || isPlanned === true) continue;
     const since = before.pending.get(key)?.since ?? Math.floor(now);
     const alert = { ...problem, summary: problem.summary.slice(0, SUMMARY_LENGTH), since };
-    (now - since >= afterMs ? firing : pending).set(key, alert);
+    // A failed run does not pass by itself, so there is nothing to wait for.
+    (now - since >= afterMs || problem.name === 'ApplyFailed' ? firing : pending).set(key, alert);
   }
   return { pending, firing };
 }

@@ -29,6 +29,7 @@ export const limits = z.strictObject({
     )
     .optional(),
   windows,
+  onFailure: z.enum(['stop', 'revert'], 'expected stop or revert').optional(),
   upgradeOnlyControlPlane: z.enum(['ask', 'unattended'], 'expected ask or unattended').optional(),
 });
 

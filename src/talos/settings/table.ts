@@ -75,6 +75,13 @@ export function visibilityOf(setting: SettingName): Visibility {
   return columnOf(setting, 'visibility') ?? 'text';
 }
 
+/** True unless the setting is public, and so is everything within it. */
+export function mayBeCredential(setting: SettingName): boolean {
+  const secretRows = ROWS.filter(({ visibility }) => visibility === 'secret');
+
+  return visibilityOf(setting) !== 'public' || secretRows.some((row) => row.setting.overlaps(setting));
+}
+
 export function memoryOf(setting: SettingName): Memory | undefined {
   return columnOf(setting, 'memory');
 }

@@ -22,6 +22,7 @@ export class Lab {
   readonly #runs: Run[] = [];
   readonly #audits: Promise<readonly string[]>[] = [];
   #running = 0;
+  #runsAskedForReverts = 0;
 
   constructor(backend: Backend, log: (line: string) => void) {
     this.witness = backend.witness;
@@ -165,6 +166,14 @@ export class Lab {
   /** What the runs since the last call have changed in a config, although their plans did not show it. */
   async takeUnplanned(): Promise<readonly string[]> {
     return (await Promise.all(this.#audits.splice(0))).flat();
+  }
+
+  /** The lines about reverts that the runs since the last call have printed. */
+  takeReverts(): readonly string[] {
+    const runs = this.#runs.slice(this.#runsAskedForReverts);
+    this.#runsAskedForReverts = this.#runs.length;
+
+    return runs.flatMap((run) => run.said().match(/^.*take back the step.*$/gm) ?? []);
   }
 
   /** Runs that overlap are not judged, since a change may come from either. */

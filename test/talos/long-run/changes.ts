@@ -118,7 +118,13 @@ export const CHANGES: Readonly<Record<string, Move>> = {
     patchNode(lab, node, { machine: { kubelet: { extraArgs: { 'event-burst': '50' } } } });
     const base = lab.file;
     const day = ['thu', 'fri', 'sat', 'sun', 'mon', 'tue', 'wed'][new Date().getUTCDay()];
-    lab.edit((file) => (file['limits'] = { windows: [{ days: [day], hours: '02:00-04:00', timezone: 'UTC' }] }));
+    lab.edit(
+      (file) =>
+        (file['limits'] = {
+          ...Object(file['limits']),
+          windows: [{ days: [day], hours: '02:00-04:00', timezone: 'UTC' }],
+        }),
+    );
     await lab.ichor(APPLY, 2);
     expect(await configOf(lab, node)).not.toContain('event-burst');
     await lab.ichor(`${APPLY} --confirm skip:window`);

@@ -24,7 +24,7 @@ export const longRun: Scenario = {
       .filter(isChosen)
       .filter(({ title }) => lab.isReal || !(title in POD_FAULTS || title in POD_FAULTS_ALONE));
     const wrong: string[] = [];
-    lab.edit((file) => (file['scheduling'] = true));
+    lab.edit((file) => Object.assign(file, { scheduling: true, limits: { onFailure: 'revert' } }));
     await lab.ichor('apply --yes');
     await lab.application.check();
     for (const { number, title, move, node } of order) {
@@ -32,6 +32,7 @@ export const longRun: Scenario = {
       lab.log(`MOVE ${name}`);
       try {
         await move(lab, node);
+        expect(lab.takeReverts(), 'sound changes that were taken back').toEqual([]);
         await expectWell(lab);
         lab.log(`RIGHT ${name}`);
       } catch (reason) {

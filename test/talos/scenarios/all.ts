@@ -64,6 +64,7 @@ import {
   singleUpgrade,
   singleBadImage,
   singleStuckBoot,
+  singleFailedImage,
   singleUsedDisk,
   singleRestore,
   singleRebuild,
@@ -77,6 +78,7 @@ import { limitedAccess } from './access.ts';
 import { firstMonth } from '../first-month/first-month.ts';
 import { laws, singleLaws } from '../laws/laws.ts';
 import { argoCd } from '../argocd/argocd.ts';
+import { moreRevertsOfThree, revertsAlone, revertsOfThree } from './reverts.ts';
 
 export const SCENARIOS: readonly Scenario[] = [
   bringUp,
@@ -88,6 +90,8 @@ export const SCENARIOS: readonly Scenario[] = [
   importCluster,
   defrag,
   killedChange,
+  revertsOfThree,
+  moreRevertsOfThree,
   badApiServerArgument,
   deadResolver,
   deadGateway,
@@ -150,6 +154,7 @@ export const SCENARIOS: readonly Scenario[] = [
   abandonedRotation,
   clearNoSpace,
   refusedApiServerArgument,
+  revertsAlone,
   rewrite,
   kubernetesArguments,
   defaultClass,
@@ -193,6 +198,7 @@ export const SCENARIOS: readonly Scenario[] = [
   singleUpgrade,
   singleBadImage,
   singleStuckBoot,
+  singleFailedImage,
   singleUsedDisk,
   singleRestore,
   singleRebuild,

@@ -119,6 +119,28 @@ export const singleStuckBoot: Scenario = {
   },
 };
 
+export const singleFailedImage: Scenario = {
+  name: 'single-failed-image',
+  title: 'with `limits.onFailure: revert`, an image whose boot waits for an extension is rolled back by the run itself',
+  on: ALONE,
+  makesFaults: true,
+  minutes: 60,
+  async run(lab) {
+    await writeData(lab);
+    const base = lab.file;
+    const good = await bootedEntry(lab);
+    lab.edit((file) => (file['limits'] = { onFailure: 'revert' }));
+    editVm(lab, { extensions: ['qemu-guest-agent'] }, 'image');
+
+    const { text } = await lab.ichor(APPLY, 3);
+
+    expect(text).toMatch(/the boot does not end[^]*The change was taken back on vm-1/);
+    expect([await bootedEntry(lab), await defaultEntry(lab)]).toEqual([good, good]);
+    await expectData(lab);
+    lab.write(base);
+  },
+};
+
 export const singleUsedDisk: Scenario = {
   name: 'single-used-disk',
   title: 'a second disk that is full of old data is erased for a volume only with consent, and without a reboot',

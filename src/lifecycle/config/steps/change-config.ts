@@ -57,6 +57,8 @@ import { KUBELET_DOCUMENT } from '../../../talos/settings/rows/kubelet.ts';
 import { TAILSCALE_SERVICE } from '../../../talos/settings/rows/host.ts';
 import { INSTALL_KERNEL_ARGUMENTS } from '../../../talos/settings/rows/storage.ts';
 import { correctedImages } from '../corrected-images.ts';
+import { repairsApart } from '../lasting-changes.ts';
+import { moveVipAway } from '../move-vip.ts';
 
 export type ChangeStep = NodeStep<
   ConfigChanges & {
@@ -89,6 +91,7 @@ export const changeConfig = defineStep<ChangeStep>({
     precedesManifests: args.changesManifests === true,
     ...((args.changesEndpoint ?? args.changesResolver) && { affectsTraffic: true }),
     isRoutine: true,
+    isRevertible: true,
     sends: args.places,
     needsComponents: args.restarts,
     repairs: args.mends === true,
@@ -105,6 +108,12 @@ export const changeConfig = defineStep<ChangeStep>({
   },
   judge,
   whileWaiting: ({ node, args }, tools, report) => (args.mends ? restartStuckKubelet(node, tools, report) : undefined),
+  async beforeRevert({ args }, context, node) {
+    // A broken API server has nothing to hand over, and its node must not wait for that.
+    const server = nodeIn(context.observation, node.name)?.facts.apiServer;
+    if (args.restarts.includes('kube-apiserver') && server && valueOf(server)?.isReady)
+      await moveVipAway(node, context);
+  },
   action: {
     admit,
     run: (step, context) => changeNode(step, context, (node) => run(step, context, node)),
@@ -180,12 +189,25 @@ interface PendingChange {
 }
 
 /** The node's last step has the plain id, for which other steps wait. */
-function addChange(draft: Draft, change: PendingChange): void {
+function addChange(draft: Draft, whole: PendingChange): void {
+  const change = addRepairs(draft, whole);
   const { early, item, late } = splitRestarts(change.differences, change.observed);
   if (early.length > 0)
     changeConfig.add(draft, { ...configChangeSketch(draft, { ...change, differences: early }), item });
   const after = early.length > 0 ? [`change-config/${change.node.name}/${item}`] : change.after;
   changeConfig.add(draft, configChangeSketch(draft, { ...change, differences: late, after }));
+}
+
+/** Adds a step for the repairs, which cannot be taken back, and returns the rest. */
+function addRepairs(draft: Draft, change: PendingChange): PendingChange {
+  const { node, observed, differences } = change;
+  const repairs = repairsApart(draft, observed, differences);
+  if (repairs.length === 0 || splitRestarts(repairs, observed).early.length > 0) return change;
+
+  changeConfig.add(draft, { ...configChangeSketch(draft, { ...change, differences: repairs }), item: 'repair' });
+
+  const others = differences.filter((difference) => !repairs.includes(difference));
+  return { ...change, differences: others, after: [`change-config/${node.name}/repair`] };
 }
 
 export function configChangeSketch(draft: Draft, change: PendingChange): Sketch<ChangeStep> {

@@ -51,9 +51,11 @@ import { asWritten } from '../../../observe/machine-config/as-written.ts';
 import { missingFiles } from '../component-settings.ts';
 import { reservationObstacles } from '../kubelet-reservations.ts';
 import { SECRET } from '../../../talos/settings/shown.ts';
+import { lastingArgument } from '../lasting-changes.ts';
 
 type RebootStep = NodeStep<
-  ConfigChanges & RecoveryArguments & { peerSubnets?: Texts; mends?: true; wasVoter?: boolean; drain?: boolean }
+  ConfigChanges &
+    RecoveryArguments & { peerSubnets?: Texts; mends?: true; lasts?: string; wasVoter?: boolean; drain?: boolean }
 >;
 
 export const rebootForConfig = defineStep<RebootStep>({
@@ -67,6 +69,8 @@ export const rebootForConfig = defineStep<RebootStep>({
   sendsConfig: 'other',
   traits: ({ args }) => ({
     mayBreakAddons: true,
+    isRevertible: true,
+    lasts: args.lasts,
     sends: args.places,
     needsComponents: ['etcd', 'kubelet'],
     repairs: args.mends === true,
@@ -186,6 +190,7 @@ function planNode(draft: Draft, { node, observed, differences, isRepair }: Pendi
       ...(differences.some(isEtcdSubnetChange) && {
         peerSubnets: effectiveConfig(configValues(configOf(draft, node.name)) ?? []).etcdSubnets,
       }),
+      ...lastingArgument(draft, observed, differences),
       ...recoveryArguments(draft.input.cluster, node, observed),
       ...(isRepair && {
         mends: true,

@@ -12,12 +12,14 @@ import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts
 import { defineStep, done, due } from '../../core/step/step-kind.ts';
 import type { NodeStep, Texts } from '../../core/step/step.ts';
 import { endRestart } from '../aftereffects.ts';
+import { BrokenError } from '../../core/step/way-back.ts';
 
 type RestartStep = NodeStep<{ settings: Texts }>;
 
 /** The new pod's node may have to pull the image. */
 const POD_TIMEOUT_MS = 4 * 60_000;
 const POLL_MS = 1_000;
+const NOT_READY = 'its replacement is not ready';
 
 export const restartDns = defineStep<RestartStep>({
   kind: 'restart-dns',
@@ -53,7 +55,7 @@ async function run({ node }: RestartStep, context: StepContext): Promise<ActionO
     const answer = isThere ? await objects.evict({ ...pod, namespace: first.namespace }, { signal }) : undefined;
     if (answer !== undefined) return 'why' in answer ? answer.why : 'it is still there';
     // Pods that were not ready before may have another fault.
-    return readyCount(pods) >= readyCount(first.pods) ? undefined : 'its replacement is not ready';
+    return readyCount(pods) >= readyCount(first.pods) ? undefined : NOT_READY;
   };
   for (const pod of old) await awaitReplacement(context, pod, whyNotReplaced);
   const evidence = old.length === 0 ? `${node} has no DNS pod` : `${counted(old.length, 'DNS pod')} replaced`;
@@ -71,10 +73,13 @@ async function awaitReplacement(
 ): Promise<void> {
   const deadline = monotonic(clock) + POD_TIMEOUT_MS;
   for (let why = await whyNotReplaced(pod); why !== undefined; why = await whyNotReplaced(pod)) {
-    if (monotonic(clock) > deadline)
-      throw new IchorError('failed', `the DNS pod ${pod.name} could not be replaced: ${why}`, {
-        hint: 'Pods may resolve no outside names until it is. `ichor doctor` looks for the cause, and `ichor apply` tries again.',
-      });
+    if (monotonic(clock) > deadline) {
+      const message = `the DNS pod ${pod.name} could not be replaced: ${why}`;
+      const hint =
+        'Pods may resolve no outside names until it is. `ichor doctor` looks for the cause, and `ichor apply` tries again.';
+      // A blocked eviction has broken nothing.
+      throw why === NOT_READY ? new BrokenError(message, { hint }) : new IchorError('failed', message, { hint });
+    }
     await sleep(clock, POLL_MS, signal);
   }
 }

@@ -24,6 +24,7 @@ import type { RunCauses } from '../../../health/run-causes.ts';
 import type { Planned } from './assess.ts';
 import { Diagnoses } from './diagnoses.ts';
 import type { RoundState } from './wait-cause.ts';
+import type { ChangeLog } from './change-log.ts';
 
 export interface Engine {
   readonly cluster: Fleet;
@@ -44,6 +45,8 @@ export interface Engine {
   readonly readCauses?: (signal: AbortSignal, known?: Planned) => Promise<RunCauses>;
   /** The hint after a timeout, for a command that must not simply be repeated. A step's own hint takes precedence. */
   readonly deadlineHint?: string;
+  /** Gets what the steps change, so that it can be taken back. */
+  readonly changes?: ChangeLog | undefined;
   /** Called when a step's request was accepted or may have arrived. */
   readonly onCalled?: (step: Step) => void;
 }

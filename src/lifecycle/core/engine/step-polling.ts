@@ -5,6 +5,7 @@ import { API_SERVER_FACTS } from '../step/node-back.ts';
 import { traitsOf, type StepDefinition } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
 import type { Engine } from './engine.ts';
+import { ALL_FACTS } from '../../../observe/observer/node-facts.ts';
 
 /** A step polls the other control planes every second or two, so it reads only these health facts from them. */
 const HEALTH_FACTS: readonly FactName[] = ['stage', 'services', 'etcd', 'kubernetesNode'];
@@ -19,6 +20,10 @@ export function observeRequestFor(engine: Engine, kind: StepDefinition, step: St
     ...(kind.readsPlatform === true ? { platform: true } : {}),
     ...(kind.readsManifests === true ? { manifests: true } : {}),
   };
+}
+
+export function wholeRequest({ cluster }: Engine): ObserveRequest {
+  return { nodes: cluster.nodes.map(({ name }) => name), facts: ALL_FACTS, kubernetes: true };
 }
 
 function awaitsControlPlane({ cluster }: Engine, { reads }: StepDefinition, step: Step): boolean {

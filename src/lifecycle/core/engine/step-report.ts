@@ -10,6 +10,8 @@ import type { Engine, StepOutcome } from './engine.ts';
 import type { EventBody } from './event.ts';
 import type { WaitCause } from './wait-cause.ts';
 import { singleLine } from '../../../base/single-line.ts';
+import { roughDuration } from '../../../base/duration.ts';
+import type { Wait } from './step-wait.ts';
 
 /** The interval at which a wait is reported again, for listeners that attach late. */
 const ANNOUNCE_MS = 10_000;
@@ -19,11 +21,15 @@ const LONG_WAIT = { afterMs: 120_000, announceMs: 60_000 } as const;
 /** A wait reason that recurs within this time does not count as new, since a crash loop alternates between two states. */
 const FLAP_MS = 60_000;
 
+/** A short step is not called overdue before this time. */
+const MIN_OVERDUE_MS = 60_000;
+
 export class StepReport {
   readonly #engine: Engine;
   readonly #step: Step;
   readonly #kind: StepDefinition;
   #isAnnounced = false;
+  #hasSaidOverdue = false;
   #advice: string | undefined;
   #hint: string | undefined;
   /** The manual task that the user was given; cleared when the node goes down or reboots. */
@@ -91,6 +97,18 @@ export class StepReport {
       );
     this.#hint = cause?.hint ?? this.#hint;
     this.emit({ kind: 'step-waiting', what, ...times });
+  }
+
+  /** Says once what an overdue step sees and when it gives up, since logs omit waits. A queue or a person is not waited for by an estimate. */
+  noteOverdue({ what, note, patienceMs, isQueued }: Wait, spentMs: number): void {
+    const isOverdue = spentMs > Math.max(this.#step.estimateMs, MIN_OVERDUE_MS);
+    if (this.#hasSaidOverdue || !isOverdue || isQueued === true || this.#manualTask !== undefined) return;
+    this.#hasSaidOverdue = true;
+
+    const waitedMs = monotonic(this.#engine.clock) - (this.#wait?.since ?? 0);
+    const leftMs = Math.min(this.#kind.deadlineMs - spentMs, (patienceMs ?? Infinity) - waitedMs);
+    const seen = singleLine(note === undefined ? what : `${what}; ${note}`);
+    this.progress(`still waiting for ${seen}. The step gives up in ${roughDuration(Math.max(0, leftMs))}`);
   }
 
   /** Reports that the step queues behind other steps. */

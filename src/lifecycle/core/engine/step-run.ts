@@ -1,6 +1,6 @@
 /** Runs one step to its outcome: observe, judge, act if needed and allowed, and repeat. All waiting for a step happens in this loop. */
 import { hasSecondNode } from '../../../observe/facts/kubernetes-nodes.ts';
-import { assertNever, IchorError, messageOf, type IchorErrorCode } from '../../../base/errors.ts';
+import { assertNever, IchorError, messageOf } from '../../../base/errors.ts';
 import { optional } from '../../../base/record.ts';
 import { monotonic, sleep } from '../../../base/system.ts';
 import { AwaitedPod } from './awaited-pod.ts';
@@ -14,16 +14,19 @@ import { countsTowardDisruptionLimit, violationsOfStart, type Violation } from '
 import type { NodeSpec } from '../../../spec/model.ts';
 import type { ReleaseSlot, Limiter } from '../../../observe/discovery/concurrency-limit.ts';
 import { monotonicTime, nodeIn, type Observation } from '../../../observe/facts/observation.ts';
-import { namesInScope, pauseMs, observeRequestFor } from './step-polling.ts';
+import { namesInScope, pauseMs, observeRequestFor, wholeRequest } from './step-polling.ts';
 import { StepReport } from './step-report.ts';
 import { createWait, turnWait, type Wait } from './step-wait.ts';
-import { deadEndError, WaitCauses, type RoundState, type WaitCause } from './wait-cause.ts';
+import { deadEndError, WaitCauses, type RoundState } from './wait-cause.ts';
 import { waitForChange } from './wait-for-change.ts';
 import type { Step } from '../step/step.ts';
 import type { ActionOutcome, BootServers, Clearing, StepContext } from '../step/step-context.ts';
 import { traitsOf, type Judgement, type StepAction, type StepDefinition } from '../step/step-kind.ts';
 import { SteadinessWatch } from './steadiness.ts';
 import { OwnerWait } from './owner-wait.ts';
+import { breakError, BreakWatch } from './break-watch.ts';
+import { BrokenError } from '../step/way-back.ts';
+import { createError, deadlineError, isLostReply } from './step-errors.ts';
 
 export interface StepRunDeps extends RoundState, Pick<StepContext, 'prefetched'> {
   readonly engine: Engine;
@@ -70,6 +73,7 @@ export class StepRun {
   readonly #ownerWait = new OwnerWait();
   #lastSeen = '';
   readonly #causes: WaitCauses;
+  readonly #breaks: BreakWatch;
   readonly #awaitedPod: AwaitedPod;
   readonly #whileWaiting: ReturnType<NonNullable<StepDefinition['whileWaiting']>>;
   readonly #bootAnswer: ReturnType<BootServers['follow']> | undefined;
@@ -91,6 +95,7 @@ export class StepRun {
     this.#changedAt = this.#startedAt;
     this.#report = new StepReport(deps.engine, deps.step, deps.kind);
     this.#causes = new WaitCauses(deps.engine.tools, deps.step, deps);
+    this.#breaks = new BreakWatch(deps.engine, deps.step);
     this.#awaitedPod = new AwaitedPod(deps.engine.tools);
     // The boot that such a step waits for may have begun before the run.
     const { milestone, preparesPlan } = traitsOf(deps.step);
@@ -103,6 +108,17 @@ export class StepRun {
   }
 
   async run(signal: AbortSignal): Promise<StepOutcome> {
+    const { engine, step } = this.#deps;
+    const outcome = await this.#runToEnd(signal);
+    if (engine.changes === undefined || signal.aborted) return outcome;
+
+    const broke = await this.#breaks.explainOutcome(outcome, this.#latestObservation, signal);
+    await engine.changes.noteEnd(step, broke, signal);
+
+    return outcome;
+  }
+
+  async #runToEnd(signal: AbortSignal): Promise<StepOutcome> {
     try {
       await this.#letControlPlanesBegin(signal);
       return await this.#loop(signal);
@@ -145,9 +161,12 @@ export class StepRun {
       const podNote = await this.#awaitedPod.note(known.what, this.#latestObservation, signal);
       const wait = { ...optional('note', this.#causes.bootNote(this.#latestObservation) ?? podNote), ...known };
       if (cause?.isFinal === true) return this.#report.fail(deadEndError(cause));
+      const broke = this.#isDue ? undefined : await this.#breaks.follow(this.#latestObservation, signal);
+      if (broke !== undefined) return this.#report.fail(breakError(this.#deps.step.node ?? '', broke, cause));
       const spent = monotonic(engine.clock) - this.#startedAt;
-      if (spent >= kind.deadlineMs) return this.#report.fail(this.#deadlineError(wait, spent, cause));
+      if (spent >= kind.deadlineMs) return this.#report.fail(deadlineError(this.#deps, wait, spent, cause));
       this.#report.wait(wait.what, cause, wait.isQueued !== undefined, wait.note);
+      this.#report.noteOverdue(wait, spent);
       const awayMs = Math.min(
         spent,
         monotonic(engine.clock) - (this.#observationBeforeCall ? monotonicTime(this.#observationBeforeCall) : 0),
@@ -157,7 +176,7 @@ export class StepRun {
       const { patienceMs } = wait;
       const waited = monotonic(engine.clock) - (this.#report.waitsFor?.since ?? polledAt);
       if (patienceMs !== undefined && waited >= patienceMs)
-        return this.#report.fail(this.#deadlineError(wait, waited, cause));
+        return this.#report.fail(deadlineError(this.#deps, wait, waited, cause));
       // A precaution has verified its own result, so there is no effect to wait for.
       if (this.#acceptedCalls > accepted && traitsOf(this.#deps.step).isPrecaution === true) continue;
       await this.#waitForNextPoll(monotonic(engine.clock) - polledAt, kind.deadlineMs - spent, signal);
@@ -370,9 +389,12 @@ export class StepRun {
       observation,
       precedesWipe: this.#clearing.precedesWipe,
       prefetched: this.#deps.prefetched,
+      observeAll: () => engine.observer.observe(wholeRequest(engine), signal),
       report: (message: string, kind?: 'notice') => this.#report.progress(message, kind),
       clearNode: (whenEmpty?: () => Promise<void>) => this.#clearNode(observation, signal, whenEmpty),
     };
+    if ((await engine.changes?.keepFormerConfig(step, signal)) === false) return `${step.node} to report its config`;
+    await this.#breaks.noteBefore(observation, signal);
     await engine.lease?.prepareFor(step);
     await this.#causes.noteCrashes(observation, signal);
     let outcome: ActionOutcome;
@@ -381,8 +403,9 @@ export class StepRun {
         this.#deps.headStart.markBegun(step.id);
       });
     } catch (reason) {
+      if (reason instanceof BrokenError) await this.#noteCall(signal);
       if (signal.aborted || !isLostReply(reason)) throw reason;
-      engine.onCalled?.(step);
+      await this.#noteCall(signal);
       this.#settledAt = monotonic(engine.clock) + (action.settleMs ?? SETTLE_MS);
       this.#report.progress(`the response was lost (${messageOf(reason)}); checking what happened`);
       return `${step.node ?? 'the cluster'} to show whether the call arrived`;
@@ -394,8 +417,15 @@ export class StepRun {
     this.#settledAt = outcome.kind === 'manual' ? Infinity : monotonic(engine.clock) + (action.settleMs ?? SETTLE_MS);
     if (outcome.kind === 'manual') this.#report.ask(outcome, observation);
     else if (this.#evidence === undefined) this.#report.progress('accepted');
-    engine.onCalled?.(step);
+    await this.#noteCall(signal);
     return step.waitingFor;
+  }
+
+  async #noteCall(signal: AbortSignal): Promise<void> {
+    const { engine, step } = this.#deps;
+    engine.onCalled?.(step);
+    this.#breaks.noteCall();
+    await engine.changes?.noteCall(step, this.#breaks, signal);
   }
 
   #mayCall(): boolean {
@@ -436,27 +466,4 @@ export class StepRun {
     );
     return waitForChange(engine.clock, { pauseMs: Math.min(pause, leftMs), feed }, signal);
   }
-
-  #deadlineError(wait: Wait, spent: number, cause: WaitCause | undefined): IchorError {
-    return createError(
-      wait.isFault === true ? 'failed' : 'deadline',
-      `${this.#report.title}: after ${Math.round(spent / 1000)} s still waiting for ${wait.what}${wait.note === undefined ? '' : `; ${wait.note}`}${cause === undefined ? '' : ` (${cause.message})`}`,
-      wait.hint ??
-        cause?.hint ??
-        this.#deps.engine.deadlineHint ??
-        'Nothing is lost: run the same command again to keep waiting.',
-    );
-  }
-}
-
-/**
- * True if the call may have reached the node although no response came back. The code is `interrupted` when another step's poll closes the session
- * of an unresponsive node.
- */
-function isLostReply(reason: unknown): boolean {
-  return reason instanceof IchorError && ['unreachable', 'deadline', 'interrupted'].includes(reason.code);
-}
-
-function createError(code: IchorErrorCode, message: string, hint: string | undefined): IchorError {
-  return new IchorError(code, message, hint === undefined ? {} : { hint });
 }

@@ -18,11 +18,12 @@ import { refusalOfSteps } from './refusal.ts';
 import { awaitedOwner } from './version-owners.ts';
 import { activityText } from '../../../kubernetes/version-owners.ts';
 import { whyCorrectionWaits } from './corrections.ts';
+import { upgradeTargetOf, WHY_HELD } from './held-edits.ts';
 
 /** The name of an unattended run in Leases and cordons. */
 export const UNATTENDED_COMMAND = 'ichor watch --apply';
 
-export type UnattendedInput = Pick<PlanInput, 'cluster' | 'observation'>;
+export type UnattendedInput = Pick<PlanInput, 'cluster' | 'observation' | 'heldEdits'>;
 
 const LOSES_DATA = 'it erases data';
 
@@ -57,6 +58,8 @@ const BARRED_TRAITS: readonly (readonly [keyof Traits, string])[] = [
 /** Returns undefined if the step may run unattended, ignoring its dependencies. */
 export function whyNotUnattended(step: Step, input: UnattendedInput): string | undefined {
   const traits = traitsOf(step);
+  const target = upgradeTargetOf(step);
+  if (target !== undefined && input.heldEdits?.some((edit) => edit.target === target)) return WHY_HELD;
   if (traits.takesFrom !== undefined) return `it takes the data from under ${traits.takesFrom.join(', ')}`;
   if (traits.waitsWith !== undefined)
     return `it belongs together with a change that never runs unattended (${traits.waitsWith.join(', ')})`;
@@ -111,7 +114,7 @@ function withAllowedOutage(plan: Plan, { cluster, observation }: UnattendedInput
   if (cluster.limits.upgradeOnlyControlPlane === undefined) return plan;
   const isAllowed = (node = ''): boolean => isOnlyVoter(node, observation) && windowsOf(cluster, node).length > 0;
   const allow = (step: Step): Step =>
-    traitsOf(step).upgrades === 'control-plane' && isAllowed(step.node)
+    (traitsOf(step).upgrades === 'control-plane' || traitsOf(step).leavesFailedImage === true) && isAllowed(step.node)
       ? { ...step, args: { ...step.args, isAllowedOutage: true } }
       : step;
   // Every other step that reboots the node still asks for its own consent.

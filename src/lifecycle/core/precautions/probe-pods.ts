@@ -11,6 +11,7 @@ import { probeSetting, readyNodes } from '../step/probe-setting.ts';
 import type { ActionOutcome, ProbeCause, ProbeMemory, StepContext } from '../step/step-context.ts';
 import { defineStep, done, due } from '../step/step-kind.ts';
 import type { ClusterStep, Step, Texts } from '../step/step.ts';
+import { BrokenError, revertsOnFailure } from '../step/way-back.ts';
 
 export type ProbeArguments = {
   /** `repair` and `canary` come after that part of the plan, and hold the rest. */
@@ -114,7 +115,10 @@ async function probeAfter(args: ProbeArguments, context: StepContext, memory: Pr
     results.some(({ kind, node }) => kind !== 'tested' && wasTested.has(node));
   const mayRetry = mayImprove && args.mayDefer !== true;
   const cause = mayRetry ? await lastingCause(faults, results, context, memory) : undefined;
-  if (mayRetry && !isLastTry && cause === undefined) {
+  // A fault that the last try is the first to show is confirmed once, since it may take changes back.
+  const isUnconfirmed = memory.repeats?.count === 1 && faults.some(({ history }) => history === 'broke');
+  const isOver = monotonic(clock) - memory.since >= 2 * PATIENCE_MS || (isLastTry && !isUnconfirmed);
+  if (mayRetry && !isOver && cause === undefined) {
     await sleep(clock, PAUSE_MS, signal);
     return { kind: 'retry', why: `the test pods to pass (${evidence})` };
   }
@@ -123,14 +127,13 @@ async function probeAfter(args: ProbeArguments, context: StepContext, memory: Pr
     return { kind: 'accepted', evidence: `${evidence}; the test is repeated when all changes are done` };
   const broken = faults.filter(({ history }) => mustPass || history === 'broke');
   await recordFailure(broken, context);
-  if (broken.length > 0)
-    throw new IchorError(
-      'failed',
-      `${faultsText(broken)}${mustPass ? '' : '. That worked before the change'}${cause ? `. ${cause.message}` : ''}`,
-      {
-        hint: `${FAILURE_HINTS[when]} ${cause?.hint ?? DOCTOR_HINT}`,
-      },
-    );
+  if (broken.length > 0) {
+    const message = `${faultsText(broken)}${mustPass ? '' : '. That worked before the change'}${cause ? `. ${cause.message}` : ''}`;
+    const options = { hint: `${FAILURE_HINTS[when]} ${cause?.hint ?? DOCTOR_HINT}` };
+    throw !isUnconfirmed && hasBrokenInThisRun(memory, results)
+      ? new BrokenError(message, options)
+      : new IchorError('failed', message, options);
+  }
   await notePassed(args, results, memory);
   const isClean = faults.length === 0 && results.length > 0 && testedNodes(results).length === results.length;
   if (!isClean && when === 'after') report(`${evidence}. ${adviceOn(faults)}`, 'notice');
@@ -145,10 +148,15 @@ async function recordFailure(broken: readonly ProbeFault[], context: StepContext
   await recordFailedTests(server, broken, context.signal).catch(() => context.signal.throwIfAborted());
 }
 
+/** What an earlier run has broken is not cured by taking this run's changes back. */
+function hasBrokenInThisRun({ baseline, inherited }: ProbeMemory, results: readonly ProbeResult[]): boolean {
+  return baseline !== inherited && probeFaults(baseline ?? [], results).some(({ history }) => history === 'broke');
+}
+
 async function lastingCause(
   faults: readonly ProbeFault[],
   results: readonly ProbeResult[],
-  { explainProbe, signal }: StepContext,
+  { cluster, explainProbe, signal }: StepContext,
   memory: ProbeMemory,
 ): Promise<ProbeCause | undefined> {
   const key = faults
@@ -157,7 +165,9 @@ async function lastingCause(
     .join();
   const count = memory.repeats?.faults === key ? memory.repeats.count + 1 : 1;
   memory.repeats = { faults: key, count };
-  if (faults.length === 0 || count % SAME_FAILURES !== 0) return undefined;
+  // The sooner a way back begins, the fewer pods start with the fault.
+  const isDue = count % SAME_FAILURES === 0 || (count === 2 && revertsOnFailure(cluster));
+  if (faults.length === 0 || !isDue) return undefined;
   // A diagnosis that fails names no cause, and ends no wait.
   return explainProbe?.(results, signal).catch(() => void signal.throwIfAborted());
 }

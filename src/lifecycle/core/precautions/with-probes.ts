@@ -91,7 +91,7 @@ function isOfOutage(step: Step): boolean {
 }
 
 /** Whatever restarts a service, a system pod or a node of the cluster, unless the step declares that it is harmless. */
-function affectsTraffic(step: Step): boolean {
+export function affectsTraffic(step: Step): boolean {
   const traits = traitsOf(step);
   if (traits.affectsTraffic !== undefined) return traits.affectsTraffic;
   // No pod has run on the node yet, or none will.

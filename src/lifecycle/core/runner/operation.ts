@@ -23,6 +23,7 @@ import type { Step } from '../step/step.ts';
 import type { SavedFile, StepTools, VipDrill } from '../step/step-context.ts';
 import type { Assessment, AssessTimeouts, Planned } from '../engine/assess.ts';
 import type { UndoneChange } from './undone-changes.ts';
+import type { HeldEdit } from '../plan/held-edits.ts';
 
 /** `Facts` is the data that the operation reads in addition to the observation. */
 export interface Operation<Facts = unknown> {
@@ -102,6 +103,11 @@ export interface Operation<Facts = unknown> {
    * @deprecated For the runner only. Pass the operation to `cluster.plan` or `cluster.run`.
    */
   perform?(run: Run<Facts>): Promise<readonly StepOutcome[]>;
+  /**
+   * Called after a round in which a step has failed, once its changes are taken back as far as they can be.
+   * @deprecated For the runner only. Pass the operation to `cluster.plan` or `cluster.run`.
+   */
+  afterFailure?(run: Run<Facts>, outcomes: readonly StepOutcome[]): Promise<void>;
   /**
    * Produces the run's result. Called only if no step has failed.
    * @deprecated For the runner only. Pass the operation to `cluster.plan` or `cluster.run`.
@@ -218,6 +224,10 @@ export interface Progress {
   saved?: readonly SavedFile[];
   /** Changes from commits that the checkout lacks, which the run has undone or may have. */
   undone?: readonly UndoneChange[];
+  /** Something that worked before a step was broken after it. */
+  hasBreak?: boolean;
+  /** The edits that the run has taken back, or has tried to. */
+  heldEdits?: readonly HeldEdit[];
 }
 
 export interface Ending {

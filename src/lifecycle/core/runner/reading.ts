@@ -42,6 +42,7 @@ import { withMountUse } from './mount-guard.ts';
 import { withBackupObstacle, withObstacles } from './obstacles.ts';
 import { VERSION_CONTROLLERS } from '../../../kubernetes/version-owners.ts';
 import { withWaitFindings } from './wait-findings.ts';
+import { wayBackFindings } from '../plan/way-back-findings.ts';
 
 export interface ReadOptions {
   readonly bundleGuard?: BundleGuard | undefined;
@@ -83,6 +84,7 @@ export async function readOperation<Facts>(
   const drafted = mayRefuse ? withoutRefusedWork(complete, input) : complete;
   const findings = [...drafted.findings, ...((await operation.readFindings?.(deps, drafted, signal, input)) ?? [])];
   if (!isForDrift) findings.push(...((await operation.checkFiles?.(deps, drafted, signal)) ?? []));
+  if (mayRefuse) findings.push(...wayBackFindings(input.cluster, drafted.steps));
   findings.push(...(await readOverwrittenClaims(deps.tools, { observation, plan: drafted }, signal)));
   const drained = await withDrainFindings(
     deps.tools,

@@ -17,6 +17,8 @@ import { openProbeMemory } from '../precautions/probe-note.ts';
 import { noteProbedRound } from '../precautions/probe-pods.ts';
 import { undoneText } from './undone-changes.ts';
 import { nodesText } from '../plan/pending-text.ts';
+import { ChangeLog } from '../engine/change-log.ts';
+import { revertRound, withLateBreaks } from './revert-round.ts';
 
 /** Several rounds may be needed, since some facts can be read only after an earlier round has reached the machine. */
 const MAX_ROUNDS = 5;
@@ -96,12 +98,19 @@ async function runRounds(session: Session): Promise<Ending> {
     await request.prepare?.(steps, signal);
     const preparing = preparingSteps(steps);
     if (preparing.length === 0) await noteProbedRound(steps, parts.tools.probes);
-    const outcomes = await perform(operation, run, preparing);
+    // Only an operation that applies the file has changes to take back.
+    const changes = operation.converges === true ? new ChangeLog(parts.tools) : undefined;
+    const performed = await perform(operation, { ...run, engine: { ...engine, changes } }, preparing);
+    const outcomes = changes === undefined ? performed : await withLateBreaks(run, changes, performed);
     session.approval?.noteRound(steps, outcomes);
     progress.outcomes = [...progress.outcomes, ...outcomes];
     signal.throwIfAborted();
     const failure = worstFailure(outcomes);
-    if (failure !== undefined) return withClosingAdvice(failure, operation, run);
+    if (failure !== undefined) {
+      const ending = changes === undefined ? failure : await revertRound(run, changes, outcomes, failure);
+      if (preparing.length === 0) await operation.afterFailure?.(run, outcomes);
+      return withClosingAdvice(ending, operation, run);
+    }
     if (operation.endsAfter?.(plan) === true) return operation.end(run);
     if (operation.converges !== true && preparing.length === 0 && operation.goesOn?.(plan) !== true)
       return operation.end(run);

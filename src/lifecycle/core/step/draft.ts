@@ -21,6 +21,7 @@ import {
 } from '../consent/consent.ts';
 import type { Fleet, MachineSpec } from '../../../observe/facts/machine-spec.ts';
 import { digestedForm } from '../../../observe/machine-config/digested-form.ts';
+import type { HeldEdit } from '../plan/held-edits.ts';
 
 export interface Draft {
   readonly input: PlanInput;
@@ -187,6 +188,8 @@ export interface PlanInput {
   readonly reviewedSends?: ReadonlyMap<string, readonly string[]> | undefined;
   /** Nobody reviews this plan. */
   readonly isUnattended?: boolean | undefined;
+  /** The edits that have broken a node, and that this unattended run does not send again. */
+  readonly heldEdits?: readonly HeldEdit[] | undefined;
   /** What rendering the bootstrap chain has shown. Only operations that apply the file render it. */
   readonly chainFindings?: readonly Finding[] | undefined;
   /** The charts of the chain that the plan may install. */

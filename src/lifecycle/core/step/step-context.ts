@@ -127,6 +127,8 @@ export interface StepContext extends StepTools {
   /** The observation right before the action. */
   readonly observation: Observation;
   readonly report: Report;
+  /** Reads all facts of all nodes, for a guard that a planner shares. */
+  readonly observeAll?: () => Promise<Observation>;
   /** This step, or one that the round has yet to finish, wipes data. */
   readonly precedesWipe?: boolean;
   /** The result of the action's `prefetch`, which may still be under way. Without one, the action must download by itself. */

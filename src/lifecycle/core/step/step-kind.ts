@@ -4,7 +4,7 @@
  */
 import { IchorError, type IchorErrorCode } from '../../../base/errors.ts';
 import { optional } from '../../../base/record.ts';
-import type { ConfigObservation, FactName, Observation } from '../../../observe/facts/observation.ts';
+import type { ConfigObservation, FactName, NodeObservation, Observation } from '../../../observe/facts/observation.ts';
 import type { ConfigDifference } from '../../../observe/machine-config/diff.ts';
 import type { Finding } from '../../../spec/finding.ts';
 import type { ActionOutcome, StepContext, StepTools } from './step-context.ts';
@@ -13,6 +13,7 @@ import { withoutNodeName, type Outcome } from './outcome.ts';
 import type { Step } from './step.ts';
 import { TRAITS_OF_IMPACT, type Traits } from './traits.ts';
 import type { Report } from '../../../base/report.ts';
+import type { OpenNode } from './change-node.ts';
 
 /** The nodes to observe for a step. Disruptive steps use `node-and-control-planes`, since the quorum check needs the other members. */
 export type Scope = 'node' | 'control-planes' | 'all' | 'node-and-control-planes';
@@ -110,6 +111,10 @@ export interface StepDefinition<S extends Step = Step> {
   judge(step: S, observation: Observation, before?: Observation, accepted?: number): Judgement;
   /** Lets a waiting step ask another controller to try again. It must change no setting. Called once for each run of the step. */
   whileWaiting?(step: S, tools: StepTools, report: Report): WhileWaiting | undefined;
+  /** Runs right before the node gets the config back that it had before this step. */
+  beforeRevert?(this: void, step: S, context: StepContext, node: OpenNode): Promise<void>;
+  /** The way back of a step that installs an image. */
+  readonly rollback?: Rollback<S>;
   /** Absent for steps that only wait. */
   readonly action?: StepAction<S>;
   /**
@@ -117,6 +122,13 @@ export interface StepDefinition<S extends Step = Step> {
    * warnings and never rejects.
    */
   afterwards?(step: S, tools: StepTools, isDone: boolean, last?: Observation): Promise<readonly string[]>;
+}
+
+interface Rollback<S extends Step> {
+  /** Throws if a guard forbids the rollback. Otherwise resolves with the call that boots the former image. */
+  prepare(step: S, context: StepContext, node: OpenNode): Promise<() => Promise<ActionOutcome | void>>;
+  /** Judges the node after that boot. Undefined unless it still runs the step's image. */
+  whyNotBack(step: S, node: NodeObservation): string | undefined;
 }
 
 export interface StepKind<S extends Step = Step> extends StepDefinition<S> {

@@ -71,6 +71,12 @@ export interface Traits {
   readonly goesBack?: VersionDowngrade | undefined;
   /** The version that the step's node has before and after it. */
   readonly setsVersion?: { readonly product: 'Talos' | 'Kubernetes'; readonly from: string; readonly to: string };
+  /** After a failure, the node's former config undoes the step. An image also needs its kind's `rollback`. */
+  readonly isRevertible?: boolean;
+  /** Why neither the step nor an earlier one on its node can be taken back, phrased to follow "since". */
+  readonly lasts?: string | undefined;
+  /** The step leaves an image whose first boot does not end. Whatever permits an upgrade of the node permits this too. */
+  readonly leavesFailedImage?: boolean;
   /** The step takes an upgrade back, which may be the one that another controller is stuck on. */
   readonly revertsUpgrade?: boolean;
   /** The volumes and disks that lose their data. */

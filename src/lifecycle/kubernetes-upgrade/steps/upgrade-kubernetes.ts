@@ -67,6 +67,7 @@ export const upgradeKubernetes = defineStep<ComponentStep>({
     upgrades: 'kubernetes',
     precedesManifests: true,
     isRoutine: true,
+    isRevertible: true,
     needsComponents: partsOf(args),
     sends: args.places,
     isOfStage: true,

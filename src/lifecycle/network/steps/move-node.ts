@@ -76,6 +76,7 @@ export const moveNode = defineStep<MoveStep>({
   deadlineMs: 60 * 60_000,
   sendsConfig: 'other',
   traits: ({ args }) => ({
+    lasts: 'the node moves to another address',
     sends: [...args.places, ...(args.bootPlaces ?? [])],
     outage: 'move',
     affectsTraffic: true,

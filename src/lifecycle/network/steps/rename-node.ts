@@ -51,6 +51,7 @@ export const renameNode = defineStep<RenameStep>({
   deadlineMs: 60 * 60_000,
   sendsConfig: 'other',
   traits: ({ args }) => ({
+    lasts: 'the node gets another name',
     sends: [...args.places, ...(args.bootPlaces ?? [])],
     affectsTraffic: true,
     mayBreakAddons: args.bootPlaces !== undefined,

@@ -25,6 +25,7 @@ type RevertStep = NodeStep<
       talos: string;
       /** The entry that the node runs and is to keep. Absent if it leaves an image whose first boot does not finish. */
       keeps?: string;
+      isAllowedOutage?: true;
     }
 >;
 
@@ -35,7 +36,11 @@ export const revertBoot = defineStep<RevertStep>({
   readsKubernetes: true,
   // Allows for a drain, server firmware, and another node's disruption.
   deadlineMs: 45 * 60_000,
-  traits: ({ args }) => ({ repairs: args.keeps === undefined, endsEarlierRun: true }),
+  traits: ({ args }) => ({
+    ...(args.keeps === undefined && { repairs: true, leavesFailedImage: true, isRoutine: true }),
+    isAllowedOutage: args.isAllowedOutage === true,
+    endsEarlierRun: true,
+  }),
   outcome: ({ args: { keeps } }) =>
     keeps === undefined
       ? {

@@ -2,8 +2,6 @@
  * Upgrades a node to another image (version, extensions or kernel arguments). Done when the node reports that image, is back in etcd and is
  * Ready. An accepted call is not enough, since the node may boot its old image.
  */
-import { IchorError } from '../../../base/errors.ts';
-import { shellWord } from '../../../base/shell-word.ts';
 import { isAtLeastMinor } from '../../../catalog/version.ts';
 import { argumentDrift, installerDrift, type WantedImage } from '../../../images/drift.ts';
 import type { InstallerRecord } from '../../../kubernetes/installer-record.ts';
@@ -13,7 +11,6 @@ import { installerState } from '../../../observe/facts/installer.ts';
 import { readTalosVersion } from '../../../observe/facts/machine.ts';
 import { readyWait, isBootStuck } from '../../../observe/facts/node-state.ts';
 import { nodeIn, valueOf, type NodeObservation, type Observation } from '../../../observe/facts/observation.ts';
-import { isTalosError } from '../../../talos-api/errors.ts';
 import { configValues, isEmpty } from '../../../talos/config-values.ts';
 import { valueAt } from '../../../talos/effective/accessors.ts';
 import { nodeImageDrift, type NodeImageDrift, needText } from '../../config/index.ts';
@@ -51,6 +48,8 @@ import { refuseBypassedDefault } from '../last-good-image.ts';
 import { stageInstaller } from './name-installer.ts';
 import { isInstallerImageChange } from '../../../observe/machine-config/inert-differences.ts';
 import { assertBootable } from '../../bring-up/index.ts';
+import { prepareRollback } from '../failed-image.ts';
+import { outcomeForUpgradeError } from '../upgrade-errors.ts';
 
 export type UpgradeStep = NodeStep<
   UpgradeConfig &
@@ -120,6 +119,7 @@ export const upgrade = defineStep<UpgradeStep>({
     pulls: 'installer',
     mayBreakAddons: true,
     isRoutine: true,
+    isRevertible: true,
     isAllowedOutage: args.isAllowedOutage === true,
     repairs: args.isStuck === true,
     // Not etcd: its repair needs a reboot, which has to wait for Talos' fallback.
@@ -137,6 +137,14 @@ export const upgrade = defineStep<UpgradeStep>({
   obstacles: (step, context) => otherImageObstacles(step, step.args.installer, context),
   judge,
   afterwards: confirmInstaller,
+  rollback: {
+    prepare: (step, context, node) =>
+      prepareRollback(context, node, (seen) => driftFromTargetImage(step, seen).kind === 'same'),
+    whyNotBack: (step, node) =>
+      step.args.isByRecord !== true && driftFromTargetImage(step, node).kind === 'same'
+        ? `${step.node} has rebooted, and still runs ${runsText(node)}`
+        : undefined,
+  },
   action: {
     // The node inspects the image and queries every etcd member before it starts.
     settleMs: 30_000,
@@ -435,26 +443,4 @@ async function upgradeByLegacyCall(
   } catch (reason) {
     return outcomeForUpgradeError(reason, node.name, image);
   }
-}
-
-function outcomeForUpgradeError(reason: unknown, node: string, installer: string): ActionOutcome {
-  if (!isTalosError(reason)) throw reason;
-  const text = reason.message;
-  if (isTalosError(reason, 'in-progress', 'not-available-yet')) throw reason;
-  // Retry while another control plane holds the upgrade lock to check the etcd members.
-  if (/upgrade (mutex|lock)|is locked|locked by another/i.test(text))
-    return { kind: 'retry', why: `${node} to get etcd's upgrade lock (${text})` };
-  if (/etcd member count|validating etcd|quorum/i.test(text)) {
-    throw new IchorError('refused', `${node} refuses to upgrade: ${text}`, {
-      cause: reason,
-      hint: 'Talos checks every etcd member before it upgrades a control plane. `ichor status` shows the members.',
-    });
-  }
-  if (isTalosError(reason, 'unimplemented')) {
-    throw new IchorError('unsupported', `${node} does not support this call: ${text}`, {
-      cause: reason,
-      hint: `Upgrade with \`talosctl --context CLUSTER -n ADDRESS upgrade --image ${shellWord(installer)}\`, one node at a time.`,
-    });
-  }
-  throw reason;
 }

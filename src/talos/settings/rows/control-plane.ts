@@ -56,6 +56,7 @@ export function apiServerArguments(...names: readonly string[]): SettingMatcher 
 
 /** Ichor compares etcd's settings as fields of the old form, whichever form the node has. */
 export const ETCD = matchSettings('cluster.etcd');
+export const ETCD_IMAGE = fieldsBelow(ETCD, 'image');
 export const ETCD_ARGUMENTS = fieldsBelow(ETCD, 'extraArgs');
 export const ETCD_ADVERTISED_SUBNETS = fieldsBelow(ETCD, 'advertisedSubnets');
 export const ETCD_SUBNETS = fieldsBelow(ETCD, 'advertisedSubnets', 'listenSubnets');

@@ -1,0 +1,327 @@
+/**
+ * Finds out whether a step has broken its node. One rule covers all components: what the step has restarted, was sound before, and has crashed
+ * the same way three times while all that it needs was up, has failed.
+ */
+import { IchorError } from '../../../base/errors.ts';
+import { monotonic } from '../../../base/system.ts';
+import { hasRebooted } from '../../../observe/facts/boot-id.ts';
+import { isBootStuck } from '../../../observe/facts/node-state.ts';
+import { laggingComponents } from '../../../observe/facts/not-in-effect.ts';
+import { nodeIn, valueOf, type NodeObservation, type Observation } from '../../../observe/facts/observation.ts';
+import { withReadCache } from '../../../observe/observer/cached-session.ts';
+import { openProblemSource, readEarlierIds, readNewCrashes, type Crash } from '../../../observe/symptoms/crashes.ts';
+import { hintFor, readLog, type NodeProblem, type ProblemSource } from '../../../observe/symptoms/problem.ts';
+import { readServiceProblems, serviceWaits } from '../../../observe/symptoms/services.ts';
+import { readPodProblems } from '../../../observe/symptoms/static-pods.ts';
+import { rebootsNode } from '../plan/disruption-order.ts';
+import { openNode } from '../step/change-node.ts';
+import {
+  BOOT,
+  COMPONENT_FACTS,
+  componentsRestartedBy,
+  lacksEtcdPeers,
+  markOfNeeds,
+  NODE,
+  stateOfComponent,
+} from '../step/components.ts';
+import type { Step, Texts } from '../step/step.ts';
+import { BrokenError, revertsOnFailure } from '../step/way-back.ts';
+import type { WaitCause } from './wait-cause.ts';
+import type { Engine, StepOutcome } from './engine.ts';
+
+/** Something that worked before a step, and does not after it. */
+export interface Break {
+  /** Absent if the step's action has seen the break. */
+  readonly component?: string;
+  /** Omits the node's name. */
+  readonly message: string;
+  readonly hint: string;
+}
+
+/** Talos restarts a service after five seconds. */
+export const READING_PAUSE_MS = 5_000;
+const FATAL_CRASHES = 3;
+/** A service may crash for a moment after a boot, for want of something that no fact shows. */
+const BOOT_CRASH_SPAN_MS = 45_000;
+/** Ichor does not know what the service of an extension needs. */
+const EXTENSION_CRASH_SPAN_MS = 60_000;
+/** A crash loop is over once the component has not crashed for this long. The kubelet's first pauses between two starts are shorter. */
+const QUIET_MS = 60_000;
+/** Talos' controllers act on a config within seconds. */
+const REFUSED_MS = 60_000;
+/** A component without crashes counts as broken only after this long, and only once its step has failed. */
+const DOWN_MS = 5 * 60_000;
+const EVIDENCE_LINES = 12;
+
+interface CountedCrash extends Crash {
+  readonly seenAt: number;
+}
+
+interface Followed {
+  /** The result of `markOfNeeds` at the last reading. */
+  needs: string | undefined;
+  crashes: readonly CountedCrash[];
+  /** Set while the component is down, although all that it needs is up. */
+  down?: { readonly since: number; readonly why: string } | undefined;
+  problem?: NodeProblem | undefined;
+}
+
+type Deps = Pick<Engine, 'clock' | 'observer' | 'tools' | 'cluster'>;
+
+export class BreakWatch {
+  readonly #deps: Deps;
+  readonly #step: Step;
+  readonly #node: string;
+  /** The restarted components that were sound before the step's call. */
+  #followed = new Map<string, Followed>();
+  #knownIds = new Set<string>();
+  #before: Observation | undefined;
+  #hasCalled = false;
+  #readAt = -Infinity;
+  /** Absent while the node does not answer, or has not rebooted yet. */
+  #latest: NodeObservation | undefined;
+  #bootWaits: Texts = [];
+  #certain: Break | undefined;
+
+  constructor(deps: Deps, step: Step) {
+    this.#deps = deps;
+    this.#step = step;
+    this.#node = step.node ?? '';
+  }
+
+  get soundBefore(): Texts {
+    return [...this.#followed.keys()];
+  }
+
+  /** True while a component has crashed lately, and may yet turn out to be broken. */
+  get isUndecided(): boolean {
+    return this.#latest !== undefined && [...this.#followed.values()].some((one) => this.#hasCrashedLately(one));
+  }
+
+  /** Call it right before the step's call. If the node cannot be read, nothing counts as sound, and so nothing can break. */
+  async noteBefore(seen: Observation, signal: AbortSignal): Promise<void> {
+    const components = componentsRestartedBy(this.#step);
+    if (this.#hasCalled || components.length === 0) return;
+
+    this.#before = seen;
+    this.#followed = new Map();
+
+    await this.#tryTo(signal, async () => {
+      const node = await this.#withComponentFacts(seen, signal);
+      const source = node && (await this.#openSource(signal));
+      if (node === undefined || source === undefined) return;
+
+      const sound = components.filter((name) => stateOfComponent(node, name).kind === 'sound');
+      this.#knownIds = new Set(await readEarlierIds(source, sound));
+      this.#followed = new Map(sound.map((name) => [name, { needs: markOfNeeds(node, name), crashes: [] }]));
+    });
+  }
+
+  noteCall(): void {
+    this.#hasCalled = true;
+  }
+
+  /** Reads the node if a reading is due. Resolves with a break that no further wait can end. */
+  async follow(seen: Observation | undefined, signal: AbortSignal): Promise<Break | undefined> {
+    if (monotonic(this.#deps.clock) - this.#readAt < READING_PAUSE_MS) return undefined;
+
+    await this.#read(seen, signal);
+    this.#certain = this.#findBreak((name, followed) => this.#certainBreak(name, followed));
+
+    return this.#certain;
+  }
+
+  /** Undefined unless the step has failed, and its node answers and shows a break. Never rejects. */
+  async explainOutcome(
+    outcome: StepOutcome,
+    seen: Observation | undefined,
+    signal: AbortSignal,
+  ): Promise<Break | undefined> {
+    if (outcome.kind !== 'failed' || !['failed', 'deadline'].includes(outcome.error.code)) return undefined;
+    if (this.#certain !== undefined) return this.#certain;
+
+    const { error, step } = outcome;
+    if (error instanceof BrokenError && step.node !== undefined)
+      return { message: error.message, hint: error.hint ?? '' };
+
+    await this.#read(seen, signal).catch(() => undefined);
+
+    return this.#findBreak(
+      (name, followed) => this.#certainBreak(name, followed) ?? this.#lastingBreak(name, followed),
+    );
+  }
+
+  /** The last lines that the component has logged. */
+  async readEvidence({ component }: Break, signal: AbortSignal): Promise<Texts> {
+    if (component === undefined) return [];
+
+    let log = this.#followed.get(component)?.crashes.at(-1)?.log;
+
+    if (log === undefined && ![BOOT, NODE].includes(component))
+      await this.#tryTo(signal, async () => {
+        const source = await this.#openSource(signal);
+        log = source && (await readLog(source, { id: component, tailLines: EVIDENCE_LINES }));
+      });
+
+    return (log ?? []).filter((line) => line.trim() !== '').slice(-EVIDENCE_LINES);
+  }
+
+  #findBreak(judge: (name: string, followed: Followed) => Break | undefined): Break | undefined {
+    if (this.#latest === undefined) return undefined;
+
+    return [...this.#followed].map(([name, followed]) => judge(name, followed)).find((found) => found !== undefined);
+  }
+
+  #certainBreak(component: string, followed: Followed): Break | undefined {
+    const { problem, down } = followed;
+    if (isCrashLoop(problem) && this.#hasCrashedAlike(component, followed)) return this.#breakOf(component, problem);
+    if (down === undefined || this.#latest === undefined) return undefined;
+
+    const downMs = monotonic(this.#deps.clock) - down.since;
+    const isRefused = laggingComponents(this.#latest).some(({ part, isRefused }) => part === component && isRefused);
+    if (isRefused && downMs >= REFUSED_MS)
+      return {
+        component,
+        message: `${component} does not get its new config: ${down.why}`,
+        hint: hintFor(this.#node, { hint: '`ichor logs NODE controller-runtime` says why.' }),
+      };
+
+    // Without a way back, waiting is the cure: Talos boots the former image after 70 minutes.
+    const endsBoot = component === BOOT && revertsOnFailure(this.#deps.cluster) && isBootStuck(this.#latest);
+    return endsBoot ? this.#lastingBreak(component, followed) : undefined;
+  }
+
+  #lastingBreak(component: string, followed: Followed): Break | undefined {
+    const { problem, down, crashes } = followed;
+    if (isCrashLoop(problem) && crashes.length > 0) return this.#breakOf(component, problem);
+    if (down === undefined) return undefined;
+    if (problem?.kind === 'service-failed') return this.#breakOf(component, problem);
+    if (monotonic(this.#deps.clock) - down.since < DOWN_MS) return undefined;
+
+    const why = (component === BOOT && this.#bootWaits.join('; ')) || down.why;
+    return {
+      component,
+      message: `${component} does not ${component === BOOT ? 'end' : 'come up'}: ${why}`,
+      hint: '`ichor doctor` looks for the cause.',
+    };
+  }
+
+  #breakOf(component: string, problem: NodeProblem): Break {
+    return { component, message: problem.message, hint: hintFor(this.#node, problem) };
+  }
+
+  #hasCrashedAlike(component: string, followed: Followed): boolean {
+    const last = followed.crashes.at(-1);
+    const alike = followed.crashes.filter(({ way }) => way === last?.way);
+    const spanMs = (last?.seenAt ?? 0) - (alike[0]?.seenAt ?? 0);
+    const bootSpanMs = rebootsNode(this.#step) ? BOOT_CRASH_SPAN_MS : 0;
+
+    return (
+      alike.length >= FATAL_CRASHES &&
+      spanMs >= (component.startsWith('ext-') ? EXTENSION_CRASH_SPAN_MS : bootSpanMs) &&
+      this.#hasCrashedLately(followed)
+    );
+  }
+
+  #hasCrashedLately({ crashes }: Followed): boolean {
+    return monotonic(this.#deps.clock) - (crashes.at(-1)?.seenAt ?? -Infinity) < QUIET_MS;
+  }
+
+  async #read(seen: Observation | undefined, signal: AbortSignal): Promise<void> {
+    if (!this.#hasCalled || this.#followed.size === 0) return;
+
+    this.#readAt = monotonic(this.#deps.clock);
+    this.#latest = undefined;
+
+    await this.#tryTo(signal, async () => {
+      const node = await this.#withComponentFacts(seen, signal);
+      if (node === undefined || (rebootsNode(this.#step) && !hasRebooted(node, this.#before))) return;
+
+      await this.#update(node, seen?.nodes ?? [], signal);
+      this.#latest = node;
+    });
+
+    // Nothing is known of the time in which the node was away.
+    if (this.#latest === undefined)
+      for (const followed of this.#followed.values()) Object.assign(followed, { needs: undefined, down: undefined });
+  }
+
+  async #update(node: NodeObservation, all: readonly NodeObservation[], signal: AbortSignal): Promise<void> {
+    const source = await this.#openSource(signal);
+    if (source === undefined) throw new IchorError('unreachable', `${this.#node} does not answer`);
+
+    const crashes = await readNewCrashes(source, this.soundBefore, this.#knownIds);
+    const isQuiet = [...this.#followed].every(
+      ([name, followed]) => stateOfComponent(node, name).kind !== 'down' && followed.crashes.length === 0,
+    );
+    const problems =
+      isQuiet && crashes.length === 0
+        ? []
+        : [...(await readServiceProblems(source)), ...(await readPodProblems(source))];
+    const now = monotonic(this.#deps.clock);
+
+    for (const [name, followed] of this.#followed) {
+      const needs = markOfNeeds(node, name);
+      const state = stateOfComponent(node, name);
+      const own = needs !== undefined && needs === followed.needs ? crashes : [];
+      const isExcused = needs === undefined || (name !== 'cri' && lacksEtcdPeers(all, this.#node));
+
+      followed.needs = needs;
+      followed.crashes = [
+        ...followed.crashes,
+        ...own.filter(({ component }) => component === name).map((crash) => ({ ...crash, seenAt: now })),
+      ];
+      followed.down =
+        state.kind === 'down' && !isExcused ? { since: followed.down?.since ?? now, why: state.why } : undefined;
+      followed.problem = needs === undefined ? undefined : problems.find(({ service }) => service === name);
+    }
+
+    for (const { id } of crashes) this.#knownIds.add(id);
+    this.#bootWaits = serviceWaits(source.services);
+  }
+
+  /** The step's own observation of its node, completed by the facts that the step does not read. */
+  async #withComponentFacts(seen: Observation | undefined, signal: AbortSignal): Promise<NodeObservation | undefined> {
+    const own = seen && nodeIn(seen, this.#node);
+    if (own !== undefined && own.reached.kind !== 'secure') return undefined;
+    if (own !== undefined && hasComponentFacts(own)) return own;
+
+    const request = { nodes: [this.#node], facts: COMPONENT_FACTS, kubernetes: false };
+    const fresh = nodeIn(await this.#deps.observer.observe(request, signal), this.#node);
+    if (fresh === undefined || !hasComponentFacts(fresh)) return undefined;
+
+    const { kubernetesNode } = (own ?? fresh).facts;
+    return { ...fresh, facts: { ...fresh.facts, kubernetesNode } };
+  }
+
+  async #openSource(signal: AbortSignal): Promise<ProblemSource | undefined> {
+    const node = await openNode(this.#node, { reach: this.#deps.tools.reach, signal });
+
+    return node && openProblemSource(withReadCache(node.session), node.options);
+  }
+
+  /** A reading that fails proves nothing, and fails no step. */
+  async #tryTo(signal: AbortSignal, read: () => Promise<void>): Promise<void> {
+    await read().catch(() => signal.throwIfAborted());
+  }
+}
+
+function hasComponentFacts({ facts }: NodeObservation): boolean {
+  return [facts.stage, facts.bootId, facts.services, facts.notInEffect, facts.starts].every(
+    (fact) => valueOf<unknown>(fact) !== undefined,
+  );
+}
+
+/** A controller that loses its API server ends on purpose, which a busy cluster may cause again and again. */
+function isCrashLoop(problem: NodeProblem | undefined): problem is NodeProblem {
+  return problem?.kind === 'crash' && problem.isHandover !== true;
+}
+
+/** The doctor's cause, if it is about the same crash loop, has the better advice. */
+export function breakError(node: string, broke: Break, cause?: WaitCause): IchorError {
+  const { message } = broke;
+  const isSame = cause?.isCrashLoop === true && cause.message.includes(broke.component ?? message);
+  const hint = isSame ? cause.hint : broke.hint;
+
+  return new IchorError('failed', `${node}: ${message}`, { hint: `Waiting does not help. ${hint}` });
+}

@@ -1,0 +1,72 @@
+/** Remembers what a round has changed on each node, and what broke. The configs hold the cluster's keys, so they stay in memory. */
+import { isInTryMode, readActiveAndStoredConfigs } from '../../../talos-api/resources/machine-config.ts';
+import { rebootsNode } from '../plan/disruption-order.ts';
+import { openNode } from '../step/change-node.ts';
+import type { StepTools } from '../step/step-context.ts';
+import type { Step } from '../step/step.ts';
+import { revertsOnFailure, wayBackOf } from '../step/way-back.ts';
+import type { Break, BreakWatch } from './break-watch.ts';
+
+export interface Change {
+  readonly step: Step;
+  readonly watch: BreakWatch;
+  /** The node's config before the step. Absent if the file asks for no way back, or the step has none. */
+  readonly former: string | undefined;
+  /** The config that the step has left, if it could be read. */
+  left?: string | undefined;
+  broke?: Break | undefined;
+}
+
+export class ChangeLog {
+  readonly #tools: Pick<StepTools, 'cluster' | 'reach'>;
+  readonly #formerConfigs = new Map<Step, string>();
+  readonly #changes = new Map<Step, Change>();
+
+  constructor(tools: Pick<StepTools, 'cluster' | 'reach'>) {
+    this.#tools = tools;
+  }
+
+  /** The steps whose calls have reached their nodes, or may have, in the order of those calls. */
+  get changes(): readonly Change[] {
+    return [...this.#changes.values()];
+  }
+
+  /** Call it before each try of the step's action. False if the step has to wait, since it would have no way back. */
+  async keepFormerConfig(step: Step, signal: AbortSignal): Promise<boolean> {
+    const isNeeded = revertsOnFailure(this.#tools.cluster) && ['config', 'version'].includes(wayBackOf(step).kind);
+    if (!isNeeded || this.#formerConfigs.has(step)) return true;
+
+    const former = await this.#readConfig(step, signal);
+    if (former !== undefined) this.#formerConfigs.set(step, former);
+
+    return former !== undefined;
+  }
+
+  async noteCall(step: Step, watch: BreakWatch, signal: AbortSignal): Promise<void> {
+    const change = this.#changes.get(step) ?? { step, watch, former: this.#formerConfigs.get(step) };
+    this.#changes.set(step, change);
+
+    if (change.former !== undefined && !rebootsNode(step)) change.left = await this.#readConfig(step, signal);
+  }
+
+  /** A node that reboots runs its new config only by now. */
+  async noteEnd(step: Step, broke: Break | undefined, signal: AbortSignal): Promise<void> {
+    const change = this.#changes.get(step);
+    if (change === undefined) return;
+
+    change.broke = broke;
+    if (change.former !== undefined) change.left ??= await this.#readConfig(step, signal);
+  }
+
+  /** A config on trial goes by itself, so the stored one counts then. */
+  async #readConfig({ node = '' }: Step, signal: AbortSignal): Promise<string | undefined> {
+    try {
+      const open = await openNode(node, { reach: this.#tools.reach, signal });
+      const configs = open && (await readActiveAndStoredConfigs(open.session, open.options));
+
+      return configs && (isInTryMode(configs) ? configs.persistent : configs.active)?.text;
+    } catch {
+      return undefined;
+    }
+  }
+}

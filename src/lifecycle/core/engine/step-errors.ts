@@ -1,0 +1,35 @@
+/** The errors with which a step's loop ends, and those that do not end it. */
+import { IchorError, type IchorErrorCode } from '../../../base/errors.ts';
+import type { StepDefinition } from '../step/step-kind.ts';
+import type { Step } from '../step/step.ts';
+import type { Engine } from './engine.ts';
+import type { Wait } from './step-wait.ts';
+import type { WaitCause } from './wait-cause.ts';
+
+export function deadlineError(
+  { engine, kind, step }: { readonly engine: Engine; readonly kind: StepDefinition; readonly step: Step },
+  wait: Wait,
+  spentMs: number,
+  cause: WaitCause | undefined,
+): IchorError {
+  const note = wait.note === undefined ? '' : `; ${wait.note}`;
+  const why = cause === undefined ? '' : ` (${cause.message})`;
+
+  return createError(
+    wait.isFault === true ? 'failed' : 'deadline',
+    `${kind.describe(step)}: after ${Math.round(spentMs / 1000)} s still waiting for ${wait.what}${note}${why}`,
+    wait.hint ?? cause?.hint ?? engine.deadlineHint ?? 'Nothing is lost: run the same command again to keep waiting.',
+  );
+}
+
+/**
+ * True if the call may have reached the node although no response came back. The code is `interrupted` when another step's poll closes the session
+ * of an unresponsive node.
+ */
+export function isLostReply(reason: unknown): boolean {
+  return reason instanceof IchorError && ['unreachable', 'deadline', 'interrupted'].includes(reason.code);
+}
+
+export function createError(code: IchorErrorCode, message: string, hint: string | undefined): IchorError {
+  return new IchorError(code, message, hint === undefined ? {} : { hint });
+}

@@ -1,0 +1,42 @@
+/** Says in a plan which of its changes a failure would take back, and which it cannot. */
+import { groupBy } from '../../../base/node-names.ts';
+import { byRule } from '../../../reference/rules/rules.ts';
+import type { Finding } from '../../../spec/finding.ts';
+import type { Cluster } from '../../../spec/model.ts';
+import { withoutNodeName } from '../step/outcome.ts';
+import { kindOf, traitsOf } from '../step/step-kind.ts';
+import type { Step } from '../step/step.ts';
+import { revertsOnFailure, wayBackOf } from '../step/way-back.ts';
+import { nodesText } from './pending-text.ts';
+
+export function wayBackFindings(cluster: Cluster, steps: readonly Step[]): readonly Finding[] {
+  if (!revertsOnFailure(cluster)) return [];
+
+  const nodesOf = (some: readonly Step[]): string => nodesText([...new Set(some.flatMap(({ node }) => node ?? []))]);
+  const [configs = [], versions = []] = ['config', 'version'].map((kind) =>
+    steps.filter((step) => wayBackOf(step).kind === kind),
+  );
+  const hasSync = steps.some((step) => traitsOf(step).syncsManifests);
+
+  const promises = [
+    configs.length > 0 && `a config change on ${nodesOf(configs)} that breaks its node or the pod test is taken back`,
+    versions.length > 0 && `an upgrade of ${nodesOf(versions)} that breaks its node is taken back on that node`,
+    hasSync &&
+      configs.some((step) => traitsOf(step).precedesManifests) &&
+      "a change of Talos' manifests cannot be taken back once they are synced",
+  ];
+
+  // A node that is only being installed has no former config to speak of.
+  const lasting = steps.flatMap((step) => {
+    const wayBack = wayBackOf(step);
+    return wayBack.kind === 'none' && traitsOf(step).followsBoot !== true ? [{ step, why: wayBack.why }] : [];
+  });
+  const limits = [...groupBy(lasting, ({ why }) => why)].map(([why, alike]) => {
+    const titles = new Set(alike.map(({ step }) => withoutNodeName(kindOf(step).describe(step), step.node)));
+    const [title] = titles;
+    const more = titles.size === 1 ? '' : ` (and ${titles.size - 1} more)`;
+    return `on ${nodesOf(alike.map(({ step }) => step))}, "${title}"${more} cannot be taken back, since ${why}`;
+  });
+
+  return [...promises, ...limits].flatMap((message) => (message === false ? [] : { ...byRule('way-back'), message }));
+}

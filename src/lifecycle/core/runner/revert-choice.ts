@@ -1,0 +1,78 @@
+/** Chooses which of a round's changes go back after a failure, and in what order. Pure. */
+import type { Cluster } from '../../../spec/model.ts';
+import type { Change } from '../engine/change-log.ts';
+import { affectsTraffic } from '../precautions/with-probes.ts';
+import { traitsOf } from '../step/step-kind.ts';
+import type { Step } from '../step/step.ts';
+import { wayBackOf } from '../step/way-back.ts';
+
+export interface RevertChoice {
+  /** The newest first. */
+  readonly reverted: readonly Change[];
+  /** The suspects that stay. `why` follows "since". */
+  readonly kept: readonly { readonly step: Step; readonly why: string }[];
+}
+
+/** For each node that has broken: the step that broke it, and the node's later steps. */
+export function chooseForNodes(changes: readonly Change[]): RevertChoice {
+  const suspects = changes.flatMap((change, index) => {
+    if (change.broke === undefined) return [];
+
+    const isOfNode = ({ step }: Change): boolean => step.node === change.step.node;
+    // A restart only completes the edit before it.
+    const first = changes.findLastIndex(
+      (other, position) => position <= index && isOfNode(other) && wayBackOf(other.step).kind !== 'unconcerned',
+    );
+    return first < 0 ? [] : changes.slice(first).filter(isOfNode);
+  });
+
+  return choose(changes, new Set(suspects), { takesVersions: true });
+}
+
+/** For a failed pod test: all config changes, if one of them can affect pods at all. */
+export function chooseForCluster(changes: readonly Change[]): RevertChoice {
+  const { reverted, kept } = choose(changes, new Set(changes), { takesVersions: false });
+
+  return { reverted: reverted.some(({ step }) => affectsTraffic(step)) ? reverted : [], kept };
+}
+
+function choose(
+  changes: readonly Change[],
+  suspects: ReadonlySet<Change>,
+  { takesVersions }: { readonly takesVersions: boolean },
+): RevertChoice {
+  const reverted: Change[] = [];
+  const kept: { step: Step; why: string }[] = [];
+  const closedNodes = new Set<string | undefined>();
+  let areManifestsSynced = false;
+
+  for (const change of changes.toReversed()) {
+    const { step } = change;
+    const wayBack = wayBackOf(step);
+    areManifestsSynced ||= traitsOf(step).syncsManifests === true;
+    if (wayBack.kind === 'unconcerned' || !suspects.has(change)) continue;
+
+    const why = [
+      wayBack.kind === 'none' && wayBack.why,
+      closedNodes.has(step.node) && 'a later step on that node stays',
+      wayBack.kind === 'version' && !takesVersions && 'a pod test takes no upgrade back',
+      areManifestsSynced && traitsOf(step).precedesManifests === true && "Talos' manifests have been synced with it",
+    ].find((reason) => reason !== false);
+
+    if (why === undefined) reverted.push(change);
+    else {
+      kept.push({ step, why });
+      closedNodes.add(step.node);
+    }
+  }
+
+  return { reverted, kept };
+}
+
+/** Workers go back side by side, as far as the limits allow. Everything else waits for all steps before it. */
+export function stepsToAwait(cluster: Pick<Cluster, 'nodes'>, node: string | undefined, earlier: readonly Step[]) {
+  const isWorker = (name: string | undefined): boolean =>
+    cluster.nodes.some((spec) => spec.name === name && spec.role === 'worker');
+
+  return earlier.filter((step) => step.node === node || !isWorker(step.node) || !isWorker(node)).map(({ id }) => id);
+}

@@ -1,0 +1,223 @@
+/** Takes back what a failed round has broken, if the file asks for that, and says what the nodes are left with. */
+import { sleep } from '../../../base/system.ts';
+import { nodeIn } from '../../../observe/facts/observation.ts';
+import { BOTH_OF_NODE, settingDifferences } from '../../../observe/machine-config/diff.ts';
+import { mayBeCredential } from '../../../talos/settings/table.ts';
+import { settingLabel } from '../../../talos/settings/setting.ts';
+import { breakError, READING_PAUSE_MS } from '../engine/break-watch.ts';
+import type { Change, ChangeLog } from '../engine/change-log.ts';
+import { runSteps, type StepOutcome } from '../engine/engine.ts';
+import { StepReport } from '../engine/step-report.ts';
+import { heldEditOf } from '../plan/held-edits.ts';
+import { nodesText } from '../plan/pending-text.ts';
+import { probePods } from '../precautions/probe-pods.ts';
+import { makeRevertStep } from '../step/revert-change.ts';
+import { kindOf, traitsOf } from '../step/step-kind.ts';
+import type { Step } from '../step/step.ts';
+import { BrokenError, revertsOnFailure } from '../step/way-back.ts';
+import type { Ending, Run } from './operation.ts';
+import { chooseForCluster, chooseForNodes, stepsToAwait, type RevertChoice } from './revert-choice.ts';
+import { wholeRequest } from '../engine/step-polling.ts';
+import { rebootsNode } from '../plan/disruption-order.ts';
+import { planLeftovers } from '../precautions/leftovers.ts';
+import { draftOf } from '../step/draft.ts';
+
+const KEY_HINT = 'With `limits.onFailure: revert` in the cluster file, Ichor takes such a change back by itself.';
+
+/** A component may crash only after its step has ended, as a controller does when it becomes the leader. That step then fails after all. */
+export async function withLateBreaks(
+  { engine, signal }: Run,
+  log: ChangeLog,
+  outcomes: readonly StepOutcome[],
+): Promise<readonly StepOutcome[]> {
+  if (signal.aborted) return outcomes;
+
+  const judged = outcomes.map(async (outcome): Promise<StepOutcome> => {
+    const change = log.changes.find(({ step }) => step === outcome.step);
+    if (outcome.kind !== 'done' || change === undefined || hasLaterRestart(change, log)) return outcome;
+
+    do {
+      change.broke = await change.watch.follow(undefined, signal);
+      if (change.broke === undefined && change.watch.isUndecided) await sleep(engine.clock, READING_PAUSE_MS, signal);
+    } while (change.broke === undefined && change.watch.isUndecided);
+    if (change.broke === undefined) return outcome;
+
+    const { step } = change;
+    return new StepReport(engine, step, kindOf(step)).fail(breakError(step.node ?? '', change.broke));
+  });
+
+  return Promise.all(judged);
+}
+
+/** What crashes after a later restart of the node's components is judged by that later step. */
+function hasLaterRestart(change: Change, { changes }: ChangeLog): boolean {
+  return changes
+    .slice(changes.indexOf(change) + 1)
+    .some(({ step, watch }) => step.node === change.step.node && watch.soundBefore.length > 0);
+}
+
+/** True if the round has seen something broken that worked before it. */
+function hasBreak({ changes }: ChangeLog, outcomes: readonly StepOutcome[]): boolean {
+  return changes.some(({ broke }) => broke !== undefined) || failedPodTest(outcomes) !== undefined;
+}
+
+function failedPodTest(outcomes: readonly StepOutcome[]): StepOutcome | undefined {
+  return outcomes.find(
+    (outcome) => outcome.kind === 'failed' && outcome.error instanceof BrokenError && outcome.step.node === undefined,
+  );
+}
+
+/** The exit code stays that of the failure. */
+export async function revertRound(
+  run: Run,
+  log: ChangeLog,
+  outcomes: readonly StepOutcome[],
+  failure: Ending,
+): Promise<Ending> {
+  if (!hasBreak(log, outcomes)) return failure;
+  run.progress.hasBreak = true;
+
+  const isOfNodes = log.changes.some(({ broke }) => broke !== undefined);
+  const choice = isOfNodes ? chooseForNodes(log.changes) : chooseForCluster(log.changes);
+  if (!revertsOnFailure(run.parts.cluster))
+    return choice.reverted.length === 0 ? failure : withHints(failure, [failure.hint, KEY_HINT]);
+
+  const silent = isOfNodes ? [] : await findSilentNodes(run);
+  if (silent.length > 0)
+    return withHints(failure, [
+      failure.hint,
+      `Nothing was taken back, since the test may fail only because ${nodesText(silent)} stopped answering.`,
+    ]);
+  if (choice.reverted.length === 0) return withHints(failure, [failure.hint, ...keptTexts(choice)]);
+
+  run.progress.heldEdits = choice.reverted.map(({ step }) => heldEditOf(step, run.input));
+  await keepEvidence(run, choice.reverted);
+
+  const results = [...(await runSteps(run.engine, revertSteps(run, choice.reverted, outcomes), run.signal))];
+  if (results.every(({ kind }) => kind === 'done'))
+    results.push(...(await runSteps(run.engine, await closingSteps(run, log, choice.reverted), run.signal)));
+  run.progress.outcomes = [...run.progress.outcomes, ...results];
+  run.signal.throwIfAborted();
+
+  return describeResult(failure, { choice, log, results });
+}
+
+async function findSilentNodes({ parts, input, signal }: Run): Promise<readonly string[]> {
+  const nodes = input.observation.nodes.filter(({ reached }) => reached.kind === 'secure').map(({ node }) => node);
+  const seen = await parts.observer.observe({ nodes, facts: ['stage'], kubernetes: false }, signal);
+
+  return nodes.filter((name) => nodeIn(seen, name)?.reached.kind !== 'secure');
+}
+
+/** The events reach the journal, so the log outlives the pod that the revert replaces. */
+async function keepEvidence({ parts, signal }: Run, reverted: readonly Change[]): Promise<void> {
+  for (const { step, watch, broke } of reverted) {
+    const about = { step: step.id, ...(step.node !== undefined && { node: step.node }) };
+
+    for (const line of broke === undefined ? [] : await watch.readEvidence(broke, signal))
+      parts.emit({ kind: 'step-progress', message: `log of ${broke?.component}: ${line}` }, about);
+  }
+}
+
+function revertSteps({ parts }: Run, reverted: readonly Change[], outcomes: readonly StepOutcome[]): readonly Step[] {
+  const steps: Step[] = [];
+
+  for (const { step, former, left, watch, broke } of reverted) {
+    if (former === undefined) continue;
+
+    const drains = broke === undefined || outcomes.some((outcome) => outcome.step === step && outcome.kind === 'done');
+    const revert = { step, former, left, components: watch.soundBefore, drains };
+    steps.push(makeRevertStep(revert, stepsToAwait(parts.cluster, step.node, steps)));
+  }
+
+  return steps;
+}
+
+/**
+ * What is owed once the nodes are back: the cleanup that a failed reboot could not do without Kubernetes, the restarts that had completed the
+ * edits, and the round's closing pod test.
+ */
+async function closingSteps(run: Run, { changes }: ChangeLog, reverted: readonly Change[]): Promise<readonly Step[]> {
+  const { engine, input, signal } = run;
+  const steps: Step[] = [];
+
+  if (reverted.some(({ step }) => rebootsNode(step))) {
+    const draft = draftOf({ ...input, observation: await engine.observer.observe(wholeRequest(engine), signal) });
+    planLeftovers(draft);
+    steps.push(...draft.steps);
+  }
+
+  const nodes = new Set(reverted.map(({ step }) => step.node));
+  const restarts = changes
+    .map(({ step }) => step)
+    .filter((step) => traitsOf(step).completesEdit && nodes.has(step.node));
+  const tests = probePods.among(run.steps).filter((step) => traitsOf(step).judgesResult);
+  for (const step of [...restarts, ...tests])
+    steps.push({ ...step, id: `repeat/${step.id}`, waitsFor: steps.map(({ id }) => id) });
+
+  return steps;
+}
+
+interface Result {
+  readonly choice: RevertChoice;
+  readonly log: ChangeLog;
+  readonly results: readonly StepOutcome[];
+}
+
+function describeResult(failure: Ending, { choice, log, results }: Result): Ending {
+  const isBack = ({ step }: Change): boolean =>
+    results.some((result) => result.kind === 'done' && result.step.id === `revert/${step.id}`);
+  const back = choice.reverted.filter(isBack);
+  const [error] = results.flatMap((result) => (result.kind === 'failed' ? result.error : []));
+  const isComplete = back.length === choice.reverted.length;
+
+  const keeping = log.changes.filter((change) => !back.includes(change) && sharesEdit(change, choice.reverted));
+  const sentences = [
+    failure.message,
+    back.length > 0 && `The change was taken back on ${nodesOf(back)}`,
+    error && `${isComplete ? 'The cluster is not sound again' : 'The way back has failed'}: ${error.message}`,
+  ];
+
+  return withHints({ ...failure, message: sentences.filter(Boolean).join('. ') }, [
+    isComplete && keeping.length === 0 && 'No node has the change.',
+    isComplete && keeping.length > 0 && `The change stays on ${nodesOf(keeping)}.`,
+    !isComplete && `The way back is not tried again, and the change may still be on ${nodesOf(keeping)}.`,
+    ...keptTexts(choice),
+    ...credentialTexts(back),
+    error?.hint,
+    'The file still has the edit, so correct it before the next `ichor apply`.',
+  ]);
+}
+
+function sharesEdit({ step }: Change, reverted: readonly Change[]): boolean {
+  const { sends = [], upgrades } = traitsOf(step);
+
+  return reverted.some((other) =>
+    upgrades === undefined
+      ? sends.some((place) => traitsOf(other.step).sends?.includes(place))
+      : other.step.kind === step.kind,
+  );
+}
+
+function keptTexts({ kept }: RevertChoice): readonly string[] {
+  return kept.map(({ step, why }) => `The step "${kindOf(step).describe(step)}" is not taken back, since ${why}.`);
+}
+
+function credentialTexts(back: readonly Change[]): readonly string[] {
+  const labels = back.flatMap(({ left, former }) =>
+    settingDifferences(left ?? former ?? '', former ?? '', [], BOTH_OF_NODE)
+      .filter((difference) => difference.change !== 'removed' && mayBeCredential(difference))
+      .map((difference) => settingLabel(difference)),
+  );
+  if (labels.length === 0) return [];
+
+  return [`The former config may have an old credential, which is in use again: ${[...new Set(labels)].join(', ')}.`];
+}
+
+function nodesOf(changes: readonly Change[]): string {
+  return nodesText([...new Set(changes.flatMap(({ step }) => step.node ?? []))].toSorted());
+}
+
+function withHints(ending: Ending, hints: readonly (string | false | undefined)[]): Ending {
+  return { ...ending, hint: hints.filter(Boolean).join('\n') };
+}

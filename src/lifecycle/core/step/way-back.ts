@@ -1,0 +1,57 @@
+/** Says from a step's traits whether its change can be taken back (docs/design/40-a-broken-change-is-taken-back.md). */
+import { IchorError, type IchorErrorOptions } from '../../../base/errors.ts';
+import { minorOf, tryParseVersion } from '../../../catalog/version.ts';
+import type { Cluster } from '../../../spec/model.ts';
+import { kindOf, traitsOf } from './step-kind.ts';
+import type { Step } from './step.ts';
+
+export type WayBack =
+  /** The node gets its former settings. */
+  | { readonly kind: 'config' }
+  /** The node gets its former version or image, but only for a failure of its own. */
+  | { readonly kind: 'version' }
+  /** Neither this step nor an earlier one on its node is taken back. `why` follows "since". */
+  | { readonly kind: 'none'; readonly why: string }
+  /** The step sends no config, or has a way back of its own. */
+  | { readonly kind: 'unconcerned' };
+
+export function revertsOnFailure({ limits }: Pick<Cluster, 'limits'>): boolean {
+  return limits.onFailure === 'revert';
+}
+
+export function wayBackOf(step: Step): WayBack {
+  const why = whyNoWayBack(step);
+  if (why !== undefined) return { kind: 'none', why };
+
+  const { isRevertible, upgrades } = traitsOf(step);
+  if (isRevertible !== true) return { kind: 'unconcerned' };
+
+  return { kind: upgrades === undefined ? 'config' : 'version' };
+}
+
+function whyNoWayBack(step: Step): string | undefined {
+  const { lasts, repairs, setsVersion, goesBack, followsBoot } = traitsOf(step);
+  const { sendsConfig } = kindOf(step);
+  if (lasts !== undefined) return lasts;
+  if (sendsConfig === undefined) return undefined;
+
+  if (repairs === true) return 'it is a repair, and the former config may be broken too';
+  if (sendsConfig === 'volumes') return 'it changes a volume';
+  if (followsBoot === true) return 'it is part of an install';
+  if (goesBack !== undefined) return 'it is a downgrade';
+
+  const isNewMinor = setsVersion?.product === 'Kubernetes' && !isSameMinor(setsVersion.from, setsVersion.to);
+  return isNewMinor ? 'a new minor of Kubernetes may store what the former one cannot read' : undefined;
+}
+
+/** False if either text is no version. */
+export function isSameMinor(left: string, right: string): boolean {
+  return [left, right].every((text) => tryParseVersion(text) !== undefined) && minorOf(left) === minorOf(right);
+}
+
+/** Thrown by an action that has itself seen something fail which worked before this run's change. */
+export class BrokenError extends IchorError {
+  constructor(message: string, options: IchorErrorOptions) {
+    super('failed', message, options);
+  }
+}

@@ -1,0 +1,254 @@
+/** A change that breaks its node or the pod test ends the run early, and with `limits.onFailure: revert` it is taken back. */
+import { describe, expect, test } from 'vitest';
+import { once } from '../../../../src/base/once.ts';
+import type { RunEvent } from '../../../../src/lifecycle/core/index.ts';
+import { DEFAULT_LATENCIES } from '../../../../src/sim/latencies.ts';
+import { readActiveMachineConfig } from '../../../../src/talos-api/resources/machine-config.ts';
+import { BREAKING_EDITS, type BreakingEdit } from '../../../support/breaking-edits.ts';
+import { broughtUp, edited, FILE, line } from '../../../support/edited-cluster.ts';
+import { operatorWorld, type OperatorWorld, type WorldOptions } from '../../../support/example-world.ts';
+
+const MINUTE = 60_000;
+const KEY = 'limits: { onFailure: revert }\n';
+const PAIR = FILE.replace('v1.12.11', 'v1.14.1').replace('v1.33.6', 'v1.35.4');
+const FILES = { pair: PAIR, three: `${PAIR}${line('cp-2', 12)}${line('cp-3', 13)}` };
+const SAVED = { pair: once(() => broughtUp(FILES.pair)), three: once(() => broughtUp(FILES.three)) };
+const REBOOTS = { confirmed: ['reboot:cp-1', 'reboot:cp-2', 'reboot:cp-3', 'reboot:w-1'] };
+const EDITS: readonly (readonly [string, BreakingEdit])[] = Object.entries(BREAKING_EDITS);
+const { reservation, dnsAddress, tlsVersion } = BREAKING_EDITS;
+
+function withPatches(text: string, ...patches: readonly object[]): string {
+  return `${text}patches: ${JSON.stringify(patches)}\n`;
+}
+
+function onNode(text: string, node: string, patch: object): string {
+  return text.replace(`${node}: { `, `${node}: { patches: [${JSON.stringify(patch)}], `);
+}
+
+function configOf(world: OperatorWorld, node: string): Promise<string> {
+  return world.ask(node, async (session) => (await readActiveMachineConfig(session, {}))?.text ?? '');
+}
+
+async function nodesWith(world: OperatorWorld, mark: string): Promise<readonly string[]> {
+  const found: string[] = [];
+  for (const { name } of world.cluster.nodes) if ((await configOf(world, name)).includes(mark)) found.push(name);
+
+  return found;
+}
+
+function revertedNodes({ events }: OperatorWorld): readonly (string | undefined)[] {
+  return events
+    .filter(({ kind, step }) => kind === 'step-started' && step?.startsWith('revert/'))
+    .map(({ node }) => node);
+}
+
+function timeOf({ events }: OperatorWorld, kind: RunEvent['kind'], step: RegExp): number {
+  return events.find((event) => event.kind === kind && step.test(event.step ?? ''))?.time ?? NaN;
+}
+
+describe.each(['pair', 'three'] as const)('on the cluster "%s"', (shape) => {
+  test.each(EDITS)('the edit "%s" is taken back, and stays pending', async (_, edit) => {
+    const world = await edited(withPatches(`${FILES[shape]}${KEY}`, edit.patch), REBOOTS, SAVED[shape]);
+    const before = await configOf(world, 'cp-1');
+    const promise = (await world.plan()).plan.findings.find(({ rule }) => rule === 'way-back');
+
+    const { exit, message, hint } = await world.apply();
+
+    expect(promise?.message).toMatch(/^a config change on .* is taken back$/);
+    expect(message).toMatch(edit.cause);
+    expect(message).toMatch(/The change was taken back on [^:]*$/);
+    expect([exit, hint]).toEqual([3, expect.stringContaining('No node has the change.')]);
+    expect(await nodesWith(world, edit.mark)).toEqual([]);
+    if (edit.needsReboot !== true) expect(await configOf(world, 'cp-1')).toBe(before);
+    expect((await world.status()).conditions.filter(({ state }) => state === 'failed')).toEqual([]);
+
+    const { plan } = await world.plan();
+    expect(plan.steps.filter(({ args }) => 'places' in args)).not.toEqual([]);
+    const former = await operatorWorld({ text: `${FILES[shape]}${KEY}` }, { inside: world });
+    expect((await former.plan()).plan).toMatchObject({ steps: [], differences: [] });
+  });
+});
+
+test.each(EDITS.filter(([, { breaks }]) => breaks !== 'DNS'))(
+  'without the key, the edit "%s" ends the run within minutes, stays, and the failure names the key',
+  async (_, edit) => {
+    const world = await edited(withPatches(FILES.three, edit.patch), REBOOTS, SAVED.three);
+
+    const { exit, message, hint } = await world.apply();
+
+    const tookMs = timeOf(world, 'step-failed', /config/) - timeOf(world, 'step-started', /config/);
+    expect(tookMs).toBeLessThan((edit.needsReboot === true ? 3 : 2) * MINUTE);
+    expect([exit, message, hint]).toEqual([3, expect.stringMatching(edit.cause), expect.stringContaining('onFailure')]);
+    expect(await nodesWith(world, edit.mark)).toEqual(['cp-1']);
+  },
+);
+
+test('the log of the crash is reported before the revert replaces its pod', async () => {
+  const world = await edited(withPatches(`${PAIR}${KEY}`, tlsVersion.patch), {}, SAVED.pair);
+
+  await world.apply();
+
+  const evidence = world.events.findIndex(
+    (event) => 'message' in event && /^log of kube-apiserver: .*tls/.test(event.message),
+  );
+  expect(evidence).toBeGreaterThan(0);
+  expect(evidence).toBeLessThan(world.events.findIndex(({ step }) => step?.startsWith('revert/')));
+});
+
+test("a node's own failure takes back only that node, and the end names those that keep the change", async () => {
+  const large = { machine: { kubelet: { extraConfig: { systemReserved: { memory: '512Mi' } } } } };
+  const text = onNode(withPatches(`${FILES.three}${KEY}`, large), 'cp-3', reservation.patch);
+  const world = await edited(text, {}, SAVED.three);
+
+  const { message, hint } = await world.apply();
+
+  expect(message).toContain('The change was taken back on cp-3');
+  expect(hint).toMatch(/The change stays on cp-1.*cp-2/);
+  expect(await nodesWith(world, 'systemReserved')).toEqual(['cp-1', 'cp-2']);
+});
+
+test('a failed pod test takes the change back on all nodes, in reverse order and one at a time', async () => {
+  const world = await edited(withPatches(`${FILES.three}${KEY}`, dnsAddress.patch), {}, SAVED.three);
+
+  await world.apply();
+
+  const marks = world.events.filter(
+    ({ kind, step }) => /^step-(started|done)$/.test(kind) && step?.startsWith('revert/'),
+  );
+  expect(marks.map(({ node }) => node)).toEqual(['w-1', 'w-1', 'cp-3', 'cp-3', 'cp-2', 'cp-2', 'cp-1', 'cp-1']);
+});
+
+test('a correction is not taken back for what an earlier run has broken', async () => {
+  const first = await edited(withPatches(PAIR, dnsAddress.patch), {}, SAVED.pair);
+  expect((await first.apply()).hint).toContain('limits.onFailure: revert');
+  const more = { machine: { kubelet: { extraConfig: { maxPods: 99 } } } };
+  const second = await operatorWorld({ text: withPatches(`${PAIR}${KEY}`, dnsAddress.patch, more) }, { inside: first });
+
+  expect((await second.apply()).exit).toBe(3);
+
+  expect(revertedNodes(second)).toEqual([]);
+});
+
+test('a repair goes in a step of its own, which the plan names and no failure takes back', async () => {
+  const first = await edited(onNode(PAIR, 'w-1', reservation.patch), {}, SAVED.pair);
+  await first.apply();
+  const patch = { machine: { ...Object(BREAKING_EDITS.evictionSignal.patch).machine, nodeLabels: { tier: 'db' } } };
+  const second = await operatorWorld({ text: onNode(`${PAIR}${KEY}`, 'w-1', patch) }, { inside: first });
+
+  const { plan } = await second.plan();
+  const { exit } = await second.apply();
+
+  const changes = plan.steps.filter(({ kind }) => kind === 'change-config');
+  expect(changes.map(({ id }) => id)).toEqual(['change-config/w-1/repair', 'change-config/w-1']);
+  expect(plan.findings.map(({ message }) => message).join()).toContain('cannot be taken back, since it is a repair');
+  expect([exit, revertedNodes(second)]).toEqual([expect.toBeOneOf([3, 5]), []]);
+});
+
+test.each([
+  ['a volume', { apiVersion: 'v1alpha1', kind: 'UserVolumeConfig', name: 'data', volumeType: 'directory' }, 'a volume'],
+  ['a minor of etcd', { cluster: { etcd: { image: 'registry.k8s.io/etcd:v3.9.0' } } }, 'a new minor of etcd'],
+])('the plan says that %s cannot be taken back', async (_, patch, why) => {
+  const world = await edited(withPatches(`${PAIR}${KEY}`, patch), REBOOTS, SAVED.pair);
+
+  const { findings } = (await world.plan()).plan;
+
+  expect(findings.filter(({ rule }) => rule === 'way-back')).toMatchObject([{ message: expect.stringContaining(why) }]);
+});
+
+test('a revert that restores a credential says so, and does not show it', async () => {
+  const login = (password: string) => ({
+    apiVersion: 'v1alpha1',
+    kind: 'RegistryAuthConfig',
+    name: 'a.test',
+    username: 'me',
+    password,
+  });
+  const first = await edited(withPatches(`${PAIR}${KEY}`, login('the-old-password')), {}, SAVED.pair);
+  expect((await first.apply()).exit).toBe(0);
+  const text = withPatches(`${PAIR}${KEY}`, login('the-new-password'), BREAKING_EDITS.messageSize.patch);
+  const second = await operatorWorld({ text }, { inside: first });
+
+  const { hint } = await second.apply();
+
+  expect(hint).toMatch(/old credential.*RegistryAuthConfig/);
+  expect(JSON.stringify(second.events)).not.toContain('the-old-password');
+});
+
+async function withEventAt(
+  text: string,
+  at: RegExp,
+  happen: (world: OperatorWorld) => void,
+  options: WorldOptions = {},
+) {
+  let hasHappened = false;
+  const onEvent = (event: RunEvent): void => {
+    if (hasHappened || !at.test(`${event.kind} ${event.step} ${'message' in event ? event.message : ''}`)) return;
+    hasHappened = true;
+    happen(world);
+  };
+  const world: OperatorWorld = await edited(text, { ...options, onEvent }, SAVED.three);
+
+  return world;
+}
+
+const SENT = /^step-progress change-config\S+ accepted/;
+
+test('an interruption takes nothing back', async () => {
+  const stop = new AbortController();
+  const world = await withEventAt(withPatches(`${FILES.three}${KEY}`, reservation.patch), SENT, () => stop.abort());
+
+  expect((await world.apply(stop.signal)).exit).toBe(130);
+
+  expect(await nodesWith(world, reservation.mark)).toEqual(['cp-1']);
+});
+
+const SOUND_FOR_ETCD = { cluster: { etcd: { extraArgs: { 'heartbeat-interval': '150' } } } };
+const WITH_NEW_ETCD = FILES.three.replaceAll('role: controlplane', `$&, patches: [${JSON.stringify(SOUND_FOR_ETCD)}]`);
+const SOUND = { machine: { kubelet: { extraConfig: { maxPods: 99 } } } };
+
+test.each([
+  ['while it changes', SENT, 'cp-1'],
+  ['during the pod test', /^step-done change-config\/w-1/, 'w-1'],
+])('a node that dies %s makes no sound change go back', async (_, at, node) => {
+  const text = withPatches(`${FILES.three}${KEY}`, SOUND);
+  const world = await withEventAt(text, at, ({ simulation }) => simulation.fault(node, { kind: 'dead' }));
+
+  expect((await world.apply()).exit).not.toBe(0);
+
+  expect(revertedNodes(world)).toEqual([]);
+});
+
+test('the way back does not cost etcd its quorum, and is not tried again', async () => {
+  const text = withPatches(`${WITH_NEW_ETCD}${KEY}`, dnsAddress.patch);
+  const kill = ({ simulation }: OperatorWorld): void => simulation.fault('cp-1', { kind: 'dead' });
+  const world = await withEventAt(text, /^step-done revert\/reboot-for-config/, kill, REBOOTS);
+
+  const { exit, message, hint } = await world.apply();
+
+  expect([exit, message]).toEqual([3, expect.stringContaining('The way back has failed')]);
+  expect(hint).toContain('is not tried again');
+  const reboots = world.changes().filter((change) => / Reboot /.test(change));
+  expect(reboots.toSorted()).toEqual(['cp-1 Reboot 1', 'cp-2 Reboot 1', 'cp-3 Reboot 2']);
+});
+
+test('with eightfold latencies, sound changes of every component stay, and a slow wait says when it gives up', async () => {
+  const timers = ['call', 'bootPause', 'bootTimeout', 'nodeMonitorGrace', 'vipLease'];
+  const slow = Object.entries(DEFAULT_LATENCIES).map(([name, ms]) => [name, timers.includes(name) ? ms : 8 * ms]);
+  const first = await operatorWorld({ text: FILES.three }, { latencies: Object.fromEntries(slow) });
+  expect((await first.apply()).exit).toBe(0);
+  const extraArgs = { v: '2' };
+  const components = { apiServer: { extraArgs }, controllerManager: { extraArgs }, scheduler: { extraArgs } };
+  const text = withPatches(
+    `${WITH_NEW_ETCD}${KEY}`,
+    SOUND,
+    { cluster: components },
+    { ...BREAKING_EDITS.messageSize.patch, content: '[grpc]\n  max_recv_message_size = 16777216\n' },
+  );
+  const world = await operatorWorld({ text }, { inside: first, ...REBOOTS });
+
+  const { exit, message } = await world.apply();
+
+  expect(exit, message).toBe(0);
+  expect(revertedNodes(world)).toEqual([]);
+  expect(JSON.stringify(world.events)).toMatch(/still waiting for [^"]+\. The step gives up in \d+ minutes/);
+});
