@@ -33,12 +33,13 @@ export function specText(spec: FactoredSpec): string {
   ];
   const heading = (name: string, comment = ''): readonly string[] =>
     withRemarks([`${name}:${comment}`], placedRemarks(remarksWithin(remarks, name), {}).own, '');
+  const values: typeof spec.values = { limits: { onFailure: 'revert' }, ...spec.values };
   for (const group of ORDER) {
-    const keys = group.filter((key) => spec.values[key] !== undefined);
+    const keys = group.filter((key) => values[key] !== undefined);
     if (keys.length > 0 && group !== ORDER[0]) lines.push('');
     for (const key of keys) {
       const entry = { indent: 0, remarks: remarksWithin(remarks, key), comment: spec.comments[key] };
-      lines.push(...entryLines(key, spec.values[key], entry));
+      lines.push(...entryLines(key, values[key], entry));
     }
   }
   if (spec.classes.length > 0) lines.push('', 'classes:');
