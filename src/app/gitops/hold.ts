@@ -27,5 +27,6 @@ export function hasOnlyHeldWork({ steps }: Plan, { edits }: Hold): boolean {
 
   for (const step of steps) if (isHeld(step)) held.add(step.id);
 
-  return held.size > 0 && held.size === steps.length;
+  // A run pulls no images for an upgrade that it holds.
+  return held.size > 0 && steps.every((step) => held.has(step.id) || traitsOf(step).pulls === 'kubernetes');
 }

@@ -2,6 +2,8 @@
 import type { CallOptions, ServiceInfo, TalosNodeSession } from '../../talos-api/port.ts';
 import { fatalLine } from './fatal-line.ts';
 import { condenseMessage, readLog, type ProblemSource } from './problem.ts';
+import { parseRefusal } from './refused-setting.ts';
+import { HANDOVER } from './static-pods.ts';
 
 export interface Crash {
   readonly component: string;
@@ -9,6 +11,8 @@ export interface Crash {
   readonly id: string;
   /** Equal for crashes that happen the same way. */
   readonly way: string;
+  /** The pod has ended for a reason that is normal while an API server is replaced. */
+  readonly isHandover?: boolean;
   /** The end of a pod's log, which goes when the pod is replaced. Talos keeps that of a service. */
   readonly log?: readonly string[];
 }
@@ -32,8 +36,10 @@ export async function readNewCrashes(
       const log = lines.map((line) => line.replace(/^\S+ std(out|err) [FP] ?/, '')).filter((line) => line.trim());
       const cause = fatalLine(log) ?? log.at(-1);
 
+      const isHandover = log.some((line) => HANDOVER.test(line)) && parseRefusal(cause ?? '') === undefined;
+
       // A container that has only been created has no log yet.
-      return cause === undefined ? [] : [{ component: name, id, way: wayOf(cause), log }];
+      return cause === undefined ? [] : [{ component: name, id, way: wayOf(cause), isHandover, log }];
     }),
   );
 

@@ -77,7 +77,7 @@ async function apiServerInBackOff(source: ProblemSource): Promise<Pod | undefine
  * Errors that are expected while an API server is replaced: the new server finds its port in use, and controllers lose their lease or cannot
  * start. A new server also forbids their requests at first, presumably until it has loaded its RBAC rules.
  */
-const HANDOVER =
+export const HANDOVER =
   /leader ?election lost|failed to listen on .*address already in use|failed to wait for apiserver being healthy|extension-apiserver-authentication\S* is forbidden|(?:localhost|127\.0\.0\.1):(?:7445|6443)\b.*(?:connection re(?:fused|set)|EOF)/i;
 /** With the kubelet's back-off, this many restarts take five minutes, longer than any handover. */
 const HANDOVER_RESTARTS = 6;

@@ -11,7 +11,7 @@ import { nodeIn, valueOf, type NodeObservation, type Observation } from '../../.
 import { withReadCache } from '../../../observe/observer/cached-session.ts';
 import { openProblemSource, readEarlierIds, readNewCrashes, type Crash } from '../../../observe/symptoms/crashes.ts';
 import { hintFor, readLog, type NodeProblem, type ProblemSource } from '../../../observe/symptoms/problem.ts';
-import { readServiceProblems, serviceWaits } from '../../../observe/symptoms/services.ts';
+import { readPullProblems, readServiceProblems, serviceWaits } from '../../../observe/symptoms/services.ts';
 import { readPodProblems } from '../../../observe/symptoms/static-pods.ts';
 import { rebootsNode } from '../plan/disruption-order.ts';
 import { openNode } from '../step/change-node.ts';
@@ -28,6 +28,7 @@ import type { Step, Texts } from '../step/step.ts';
 import { BrokenError, revertsOnFailure } from '../step/way-back.ts';
 import type { WaitCause } from './wait-cause.ts';
 import type { Engine, StepOutcome } from './engine.ts';
+import { traitsOf } from '../step/step-kind.ts';
 
 /** Something that worked before a step, and does not after it. */
 export interface Break {
@@ -51,6 +52,8 @@ const QUIET_MS = 60_000;
 const REFUSED_MS = 60_000;
 /** A component without crashes counts as broken only after this long, and only once its step has failed. */
 const DOWN_MS = 5 * 60_000;
+/** An upgrade's images may take any time on a slow line. */
+const PULLING = /Preparing|ContainerCreating/;
 const EVIDENCE_LINES = 12;
 
 interface CountedCrash extends Crash {
@@ -81,6 +84,8 @@ export class BreakWatch {
   /** Absent while the node does not answer, or has not rebooted yet. */
   #latest: NodeObservation | undefined;
   #bootWaits: Texts = [];
+  /** Since when the boot has waited for nothing but an extension. */
+  #stuckSince: number | undefined;
   #certain: Break | undefined;
 
   constructor(deps: Deps, step: Step) {
@@ -93,9 +98,12 @@ export class BreakWatch {
     return [...this.#followed.keys()];
   }
 
-  /** True while a component has crashed lately, and may yet turn out to be broken. */
+  /** True while a component may yet turn out to be broken. One that has ended once and is up again has only been replaced. */
   get isUndecided(): boolean {
-    return this.#latest !== undefined && [...this.#followed.values()].some((one) => this.#hasCrashedLately(one));
+    const isSuspect = (followed: Followed): boolean =>
+      this.#hasCrashedLately(followed) && (followed.down !== undefined || followed.crashes.length > 1);
+
+    return this.#latest !== undefined && [...this.#followed.values()].some(isSuspect);
   }
 
   /** Call it right before the step's call. If the node cannot be read, nothing counts as sound, and so nothing can break. */
@@ -187,7 +195,8 @@ export class BreakWatch {
       };
 
     // Without a way back, waiting is the cure: Talos boots the former image after 70 minutes.
-    const endsBoot = component === BOOT && revertsOnFailure(this.#deps.cluster) && isBootStuck(this.#latest);
+    const stuckMs = monotonic(this.#deps.clock) - (this.#stuckSince ?? Infinity);
+    const endsBoot = component === BOOT && revertsOnFailure(this.#deps.cluster) && stuckMs >= DOWN_MS;
     return endsBoot ? this.#lastingBreak(component, followed) : undefined;
   }
 
@@ -197,6 +206,8 @@ export class BreakWatch {
     if (down === undefined) return undefined;
     if (problem?.kind === 'service-failed') return this.#breakOf(component, problem);
     if (monotonic(this.#deps.clock) - down.since < DOWN_MS) return undefined;
+    if (problem === undefined && traitsOf(this.#step).upgrades !== undefined && PULLING.test(down.why))
+      return undefined;
 
     const why = (component === BOOT && this.#bootWaits.join('; ')) || down.why;
     return {
@@ -254,16 +265,14 @@ export class BreakWatch {
     const isQuiet = [...this.#followed].every(
       ([name, followed]) => stateOfComponent(node, name).kind !== 'down' && followed.crashes.length === 0,
     );
-    const problems =
-      isQuiet && crashes.length === 0
-        ? []
-        : [...(await readServiceProblems(source)), ...(await readPodProblems(source))];
+    const problems = isQuiet && crashes.length === 0 ? [] : await readProblems(source);
     const now = monotonic(this.#deps.clock);
 
     for (const [name, followed] of this.#followed) {
       const needs = markOfNeeds(node, name);
       const state = stateOfComponent(node, name);
-      const own = needs !== undefined && needs === followed.needs ? crashes : [];
+      const own =
+        needs !== undefined && needs === followed.needs ? crashes.filter(({ isHandover }) => !isHandover) : [];
       const isExcused = needs === undefined || (name !== 'cri' && lacksEtcdPeers(all, this.#node));
 
       followed.needs = needs;
@@ -278,6 +287,7 @@ export class BreakWatch {
 
     for (const { id } of crashes) this.#knownIds.add(id);
     this.#bootWaits = serviceWaits(source.services);
+    this.#stuckSince = isBootStuck(node) ? (this.#stuckSince ?? now) : undefined;
   }
 
   /** The step's own observation of its node, completed by the facts that the step does not read. */
@@ -304,6 +314,12 @@ export class BreakWatch {
   async #tryTo(signal: AbortSignal, read: () => Promise<void>): Promise<void> {
     await read().catch(() => signal.throwIfAborted());
   }
+}
+
+async function readProblems(source: ProblemSource): Promise<readonly NodeProblem[]> {
+  const found = await Promise.all([readServiceProblems, readPodProblems, readPullProblems].map((read) => read(source)));
+
+  return found.flat();
 }
 
 function hasComponentFacts({ facts }: NodeObservation): boolean {

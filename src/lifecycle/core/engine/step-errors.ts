@@ -1,6 +1,6 @@
 /** The errors with which a step's loop ends, and those that do not end it. */
 import { IchorError, type IchorErrorCode } from '../../../base/errors.ts';
-import type { StepDefinition } from '../step/step-kind.ts';
+import type { Judgement, StepDefinition } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
 import type { Engine } from './engine.ts';
 import type { Wait } from './step-wait.ts';
@@ -20,6 +20,15 @@ export function deadlineError(
     `${kind.describe(step)}: after ${Math.round(spentMs / 1000)} s still waiting for ${wait.what}${note}${why}`,
     wait.hint ?? cause?.hint ?? engine.deadlineHint ?? 'Nothing is lost: run the same command again to keep waiting.',
   );
+}
+
+export function judgedError(
+  { code, message, hint, saysLastWait }: Judgement & { readonly kind: 'failed' },
+  lastWait: string | undefined,
+): IchorError {
+  const isTold = saysLastWait === true && lastWait !== undefined;
+
+  return createError(code, isTold ? `${message}. It last waited for: ${lastWait}` : message, hint);
 }
 
 /**

@@ -21,12 +21,12 @@ import { deadEndError, WaitCauses, type RoundState } from './wait-cause.ts';
 import { waitForChange } from './wait-for-change.ts';
 import type { Step } from '../step/step.ts';
 import type { ActionOutcome, BootServers, Clearing, StepContext } from '../step/step-context.ts';
-import { traitsOf, type Judgement, type StepAction, type StepDefinition } from '../step/step-kind.ts';
+import { traitsOf, type StepAction, type StepDefinition } from '../step/step-kind.ts';
 import { SteadinessWatch } from './steadiness.ts';
 import { OwnerWait } from './owner-wait.ts';
 import { breakError, BreakWatch } from './break-watch.ts';
 import { BrokenError } from '../step/way-back.ts';
-import { createError, deadlineError, isLostReply } from './step-errors.ts';
+import { createError, deadlineError, isLostReply, judgedError } from './step-errors.ts';
 
 export interface StepRunDeps extends RoundState, Pick<StepContext, 'prefetched'> {
   readonly engine: Engine;
@@ -243,7 +243,7 @@ export class StepRun {
       case 'failed':
         return {
           kind: 'end',
-          outcome: this.#report.fail(createError(judgement.code, this.#failureText(judgement), judgement.hint)),
+          outcome: this.#report.fail(judgedError(judgement, this.#report.waitsFor?.what)),
         };
       case 'pending': {
         // Do not announce a step that is waiting for its turn: it would seem to have started.
@@ -279,11 +279,6 @@ export class StepRun {
 
   #missesWindow(observation: Observation): boolean {
     return this.#deps.engine.isInTime?.(this.#deps.step, observation) === false;
-  }
-
-  #failureText({ message, saysLastWait }: Judgement & { readonly kind: 'failed' }): string {
-    const wait = saysLastWait === true ? this.#report.waitsFor?.what : undefined;
-    return wait === undefined ? message : `${message}. It last waited for: ${wait}`;
   }
 
   async #act(action: StepAction, observation: Observation, signal: AbortSignal): Promise<IterationResult> {

@@ -129,10 +129,12 @@ async function probeAfter(args: ProbeArguments, context: StepContext, memory: Pr
   await recordFailure(broken, context);
   if (broken.length > 0) {
     const message = `${faultsText(broken)}${mustPass ? '' : '. That worked before the change'}${cause ? `. ${cause.message}` : ''}`;
-    const options = { hint: `${FAILURE_HINTS[when]} ${cause?.hint ?? DOCTOR_HINT}` };
-    throw !isUnconfirmed && hasBrokenInThisRun(memory, results)
-      ? new BrokenError(message, options)
-      : new IchorError('failed', message, options);
+    const advice = cause?.hint ?? DOCTOR_HINT;
+    const hint = `${FAILURE_HINTS[when]} ${advice}`;
+    if (isUnconfirmed || !hasBrokenInThisRun(memory, results)) throw new IchorError('failed', message, { hint });
+
+    // With a way back, the run's end says what stays.
+    throw new BrokenError(message, { hint: revertsOnFailure(context.cluster) ? advice : hint });
   }
   await notePassed(args, results, memory);
   const isClean = faults.length === 0 && results.length > 0 && testedNodes(results).length === results.length;

@@ -184,7 +184,7 @@ function describeResult(failure: Ending, { choice, log, results }: Result): Endi
     !isComplete && `The way back is not tried again, and the change may still be on ${nodesOf(keeping)}.`,
     ...keptTexts(choice),
     ...credentialTexts(back),
-    error?.hint,
+    error?.hint ?? failure.hint,
     'The file still has the edit, so correct it before the next `ichor apply`.',
   ]);
 }
