@@ -18,6 +18,7 @@ import { openNode } from '../step/change-node.ts';
 import {
   BOOT,
   COMPONENT_FACTS,
+  CORE_COMPONENTS,
   componentsRestartedBy,
   lacksEtcdPeers,
   markOfNeeds,
@@ -77,6 +78,7 @@ export class BreakWatch {
   readonly #node: string;
   /** The restarted components that were sound before the step's call. */
   #followed = new Map<string, Followed>();
+  #soundBefore: Texts = [];
   #knownIds = new Set<string>();
   #before: Observation | undefined;
   #hasCalled = false;
@@ -94,8 +96,14 @@ export class BreakWatch {
     this.#node = step.node ?? '';
   }
 
-  get soundBefore(): Texts {
+  /** The components that the step can have broken. */
+  get followed(): Texts {
     return [...this.#followed.keys()];
+  }
+
+  /** Also has those that the step does not restart, since a broken component takes others down with it. */
+  get soundBefore(): Texts {
+    return this.#soundBefore;
   }
 
   /** True while a component may yet turn out to be broken. One that has ended once and is up again has only been replaced. */
@@ -119,7 +127,9 @@ export class BreakWatch {
       const source = node && (await this.#openSource(signal));
       if (node === undefined || source === undefined) return;
 
-      const sound = components.filter((name) => stateOfComponent(node, name).kind === 'sound');
+      const isSound = (name: string): boolean => stateOfComponent(node, name).kind === 'sound';
+      const sound = components.filter(isSound);
+      this.#soundBefore = [...new Set([...CORE_COMPONENTS, ...components])].filter(isSound);
       this.#knownIds = new Set(await readEarlierIds(source, sound));
       this.#followed = new Map(sound.map((name) => [name, { needs: markOfNeeds(node, name), crashes: [] }]));
     });
@@ -261,7 +271,7 @@ export class BreakWatch {
     const source = await this.#openSource(signal);
     if (source === undefined) throw new IchorError('unreachable', `${this.#node} does not answer`);
 
-    const crashes = await readNewCrashes(source, this.soundBefore, this.#knownIds);
+    const crashes = await readNewCrashes(source, this.followed, this.#knownIds);
     const isQuiet = [...this.#followed].every(
       ([name, followed]) => stateOfComponent(node, name).kind !== 'down' && followed.crashes.length === 0,
     );

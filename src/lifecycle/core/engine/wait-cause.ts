@@ -106,6 +106,8 @@ export class WaitCauses {
     const isBehindSteps = wait.isQueued !== undefined && wait.nodes === undefined;
     if (isBehindSteps) this.#since = now;
     if (seen === undefined || isBehindSteps) return undefined;
+    // The crash that is being cured is reported for a while, and the doctor's advice would be to apply the file again.
+    if (traitsOf(this.#step).takesChangeBack === true && now - this.#since < EXCUSED_MS) return undefined;
     const nodes = wait.nodes ?? this.#nodesOfStep(seen);
     const answering = wait.nodes ?? nodes.filter((name) => nodeIn(seen, name)?.reached.kind === 'secure');
     const hasActed = this.#hasActed(seen) && !isDue;

@@ -53,7 +53,7 @@ export async function withLateBreaks(
 function hasLaterRestart(change: Change, { changes }: ChangeLog): boolean {
   return changes
     .slice(changes.indexOf(change) + 1)
-    .some(({ step, watch }) => step.node === change.step.node && watch.soundBefore.length > 0);
+    .some(({ step, watch }) => step.node === change.step.node && watch.followed.length > 0);
 }
 
 /** True if the round has seen something broken that worked before it. */

@@ -26,6 +26,9 @@ const NEEDS: Readonly<Record<string, Texts>> = {
   [BOOT]: ['cri', 'kubelet'],
 };
 
+/** Each comes after those that it needs. */
+export const CORE_COMPONENTS: Texts = [...API_SERVER_NEEDS, ...STATIC_POD_COMPONENTS];
+
 export type ComponentState =
   | { readonly kind: 'sound' }
   | { readonly kind: 'down'; readonly why: string }
@@ -41,11 +44,10 @@ export function componentsRestartedBy(step: Step): Texts {
   const bringsChange = sends.length > 0 || upgrades !== undefined || completesEdit === true;
   if (!bringsChange || step.node === undefined || sharesOutage === true || followsBoot === true) return [];
 
-  const all = [...API_SERVER_NEEDS, ...STATIC_POD_COMPONENTS];
-  if (rebootsNode(step)) return [...all, NODE, BOOT];
+  if (rebootsNode(step)) return [...CORE_COMPONENTS, NODE, BOOT];
 
   return [
-    ...all.filter((name) => needsComponents.includes(name)),
+    ...CORE_COMPONENTS.filter((name) => needsComponents.includes(name)),
     ...needsComponents.filter((name) => name.startsWith('ext-')),
     ...(needsComponents.includes('kubelet') ? [NODE] : []),
   ];

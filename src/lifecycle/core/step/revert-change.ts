@@ -9,7 +9,7 @@ import { canonicalConfig } from '../../../observe/machine-config/canonical.ts';
 import { BOTH_OF_NODE, settingDifferences, withSettings } from '../../../observe/machine-config/diff.ts';
 import { rebootsNode } from '../plan/disruption-order.ts';
 import { changeNode, type OpenNode } from './change-node.ts';
-import { COMPONENT_FACTS, NODE, stateOfComponent } from './components.ts';
+import { COMPONENT_FACTS, componentsRestartedBy, NODE, stateOfComponent } from './components.ts';
 import { cameUpWithoutConfig } from './node-back.ts';
 import { sendPower } from './node-power.ts';
 import { acceptsConfigChanges, clusterAcceptsWrites } from './repairs.ts';
@@ -78,6 +78,7 @@ function definitionFor(revert: Revert): StepDefinition {
     deadlineMs: reboots ? 45 * 60_000 : 10 * 60_000,
     traits: () => ({
       repairs: true,
+      takesChangeBack: true,
       revertsUpgrade: true,
       endsOutage: true,
       drains: revert.drains,
@@ -119,7 +120,9 @@ function judge(revert: Revert, observation: Observation, before: Observation | u
     return faulty(`${component} on ${name} (${why})`, '`ichor doctor` looks for the cause.');
   }
 
-  const running = revert.components.filter((component) => valueOf(node.facts.starts)?.[component] !== undefined);
+  const running = componentsRestartedBy(step).filter(
+    (component) => valueOf(node.facts.starts)?.[component] !== undefined && revert.components.includes(component),
+  );
   if (running.length === 0) return { kind: 'done', evidence: `${name} has its former config` };
 
   return {

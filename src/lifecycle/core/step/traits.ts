@@ -75,6 +75,8 @@ export interface Traits {
   readonly isRevertible?: boolean;
   /** Why neither the step nor an earlier one on its node can be taken back, phrased to follow "since". */
   readonly lasts?: string | undefined;
+  /** The step gives the node its former config, against the file. */
+  readonly takesChangeBack?: boolean;
   /** The step leaves an image whose first boot does not end. Whatever permits an upgrade of the node permits this too. */
   readonly leavesFailedImage?: boolean;
   /** The step takes an upgrade back, which may be the one that another controller is stuck on. */

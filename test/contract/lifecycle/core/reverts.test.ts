@@ -58,6 +58,7 @@ describe.each(['pair', 'three'] as const)('on the cluster "%s"', (shape) => {
     expect(message).toMatch(edit.cause);
     expect(message).toMatch(/The change was taken back on [^:]*$/);
     expect([exit, hint]).toEqual([3, expect.stringContaining('No node has the change.')]);
+    expect(JSON.stringify(world.events.filter(({ step }) => step?.startsWith('revert/')))).not.toContain('warning:');
     expect(await nodesWith(world, edit.mark)).toEqual([]);
     if (edit.needsReboot !== true) expect(await configOf(world, 'cp-1')).toBe(before);
     expect((await world.status()).conditions.filter(({ state }) => state === 'failed')).toEqual([]);
