@@ -106,6 +106,8 @@ function withStep(progress: Progress, event: RunEvent, state: StepProgress['stat
   return {
     ...progress,
     steps: new Map(progress.steps).set(id, now),
+    // No plan announces the steps that take a change back.
+    stepsAll: progress.stepsAll + Number(/^(revert|repeat)\//.test(id) && !progress.steps.has(id)),
     beganAt: progress.beganAt ?? time,
     nodes: undefined,
   };

@@ -42,6 +42,7 @@ export interface Break {
 
 /** Talos restarts a service after five seconds. */
 export const READING_PAUSE_MS = 5_000;
+export const WAITING_IS_USELESS = 'Waiting does not help. ';
 const FATAL_CRASHES = 3;
 /** A service may crash for a moment after a boot, for want of something that no fact shows. */
 const BOOT_CRASH_SPAN_MS = 45_000;
@@ -55,7 +56,7 @@ const REFUSED_MS = 60_000;
 const DOWN_MS = 5 * 60_000;
 /** An upgrade's images may take any time on a slow line. */
 const PULLING = /Preparing|ContainerCreating/;
-const EVIDENCE_LINES = 12;
+const EVIDENCE_LINES = 8;
 
 interface CountedCrash extends Crash {
   readonly seenAt: number;
@@ -349,5 +350,5 @@ export function breakError(node: string, broke: Break, cause?: WaitCause): Ichor
   const isSame = cause?.isCrashLoop === true && cause.message.includes(broke.component ?? message);
   const hint = isSame ? cause.hint : broke.hint;
 
-  return new IchorError('failed', `${node}: ${message}`, { hint: `Waiting does not help. ${hint}` });
+  return new IchorError('failed', `${node}: ${message}`, { hint: `${WAITING_IS_USELESS}${hint}` });
 }

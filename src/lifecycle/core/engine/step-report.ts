@@ -102,7 +102,8 @@ export class StepReport {
   /** Says once what an overdue step sees and when it gives up, since logs omit waits. A queue or a person is not waited for by an estimate. */
   noteOverdue({ what, note, patienceMs, isQueued }: Wait, spentMs: number): void {
     const isOverdue = spentMs > Math.max(this.#step.estimateMs, MIN_OVERDUE_MS);
-    if (this.#hasSaidOverdue || !isOverdue || isQueued === true || this.#manualTask !== undefined) return;
+    if (this.#hasSaidOverdue || !isOverdue || this.#kind.hasOwnPatience === true) return;
+    if (isQueued === true || this.#manualTask !== undefined) return;
     this.#hasSaidOverdue = true;
 
     const waitedMs = monotonic(this.#engine.clock) - (this.#wait?.since ?? 0);

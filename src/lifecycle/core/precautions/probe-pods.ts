@@ -12,6 +12,7 @@ import type { ActionOutcome, ProbeCause, ProbeMemory, StepContext } from '../ste
 import { defineStep, done, due } from '../step/step-kind.ts';
 import type { ClusterStep, Step, Texts } from '../step/step.ts';
 import { BrokenError, revertsOnFailure } from '../step/way-back.ts';
+import { roughDuration } from '../../../base/duration.ts';
 
 export type ProbeArguments = {
   /** `repair` and `canary` come after that part of the plan, and hold the rest. */
@@ -56,6 +57,7 @@ export const probePods = defineStep<ClusterStep<ProbeArguments>>({
   reads: ['stage', 'kubernetesNode'],
   readsKubernetes: true,
   deadlineMs: 20 * 60_000,
+  hasOwnPatience: true,
   traits: ({ args }) => ({ isPrecaution: true, judgesResult: args.when === 'after' }),
   describe: ({ args }) => `test ${SUBJECT} ${MOMENTS[args.when]}`,
   outcome({ args: { when } }) {
@@ -102,6 +104,7 @@ async function probeAfter(args: ProbeArguments, context: StepContext, memory: Pr
   // A repair may have brought back the API, and with it an earlier run's baseline.
   if (memory.baseline === undefined) await memory.recall?.();
   const baselines = baselinesFor(when, memory);
+  const isFirstTry = memory.since === undefined;
   memory.since ??= monotonic(clock);
   const isLastTry = monotonic(clock) - memory.since >= PATIENCE_MS;
   const results = await probe(context);
@@ -119,6 +122,7 @@ async function probeAfter(args: ProbeArguments, context: StepContext, memory: Pr
   const isUnconfirmed = memory.repeats?.count === 1 && faults.some(({ history }) => history === 'broke');
   const isOver = monotonic(clock) - memory.since >= 2 * PATIENCE_MS || (isLastTry && !isUnconfirmed);
   if (mayRetry && !isOver && cause === undefined) {
+    if (isFirstTry) report(`${evidence}. The test is repeated for up to ${roughDuration(PATIENCE_MS)}`);
     await sleep(clock, PAUSE_MS, signal);
     return { kind: 'retry', why: `the test pods to pass (${evidence})` };
   }

@@ -4,14 +4,14 @@ import { nodeIn } from '../../../observe/facts/observation.ts';
 import { BOTH_OF_NODE, settingDifferences } from '../../../observe/machine-config/diff.ts';
 import { mayBeCredential } from '../../../talos/settings/table.ts';
 import { settingLabel } from '../../../talos/settings/setting.ts';
-import { breakError, READING_PAUSE_MS } from '../engine/break-watch.ts';
+import { breakError, READING_PAUSE_MS, WAITING_IS_USELESS } from '../engine/break-watch.ts';
 import type { Change, ChangeLog } from '../engine/change-log.ts';
 import { runSteps, type StepOutcome } from '../engine/engine.ts';
 import { StepReport } from '../engine/step-report.ts';
 import { heldEditOf } from '../plan/held-edits.ts';
 import { nodesText } from '../plan/pending-text.ts';
 import { probePods } from '../precautions/probe-pods.ts';
-import { makeRevertStep } from '../step/revert-change.ts';
+import { makeRevertStep, revertIdOf } from '../step/revert-change.ts';
 import { kindOf, traitsOf } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
 import { BrokenError, revertsOnFailure } from '../step/way-back.ts';
@@ -21,6 +21,8 @@ import { wholeRequest } from '../engine/step-polling.ts';
 import { rebootsNode } from '../plan/disruption-order.ts';
 import { planLeftovers } from '../precautions/leftovers.ts';
 import { draftOf } from '../step/draft.ts';
+import { visibleText } from '../../../base/visible-text.ts';
+import { COMPONENT_FACTS, stateOfComponent } from '../step/components.ts';
 
 const KEY_HINT = 'With `limits.onFailure: revert` in the cluster file, Ichor takes such a change back by itself.';
 
@@ -82,12 +84,9 @@ export async function revertRound(
   if (!revertsOnFailure(run.parts.cluster))
     return choice.reverted.length === 0 ? failure : withHints(failure, [failure.hint, KEY_HINT]);
 
-  const silent = isOfNodes ? [] : await findSilentNodes(run);
-  if (silent.length > 0)
-    return withHints(failure, [
-      failure.hint,
-      `Nothing was taken back, since the test may fail only because ${nodesText(silent)} stopped answering.`,
-    ]);
+  const doubt = isOfNodes ? undefined : await whyPodTestMayMislead(run);
+  if (doubt !== undefined)
+    return withHints(failure, [failure.hint, `Nothing was taken back, since the test may fail only because ${doubt}.`]);
   if (choice.reverted.length === 0) return withHints(failure, [failure.hint, ...keptTexts(choice)]);
 
   run.progress.heldEdits = choice.reverted.map(({ step }) => heldEditOf(step, run.input));
@@ -102,20 +101,27 @@ export async function revertRound(
   return describeResult(failure, { choice, log, results });
 }
 
-async function findSilentNodes({ parts, input, signal }: Run): Promise<readonly string[]> {
+/** A fault that fails the pod test whatever the configs are. */
+async function whyPodTestMayMislead({ parts, input, signal }: Run): Promise<string | undefined> {
   const nodes = input.observation.nodes.filter(({ reached }) => reached.kind === 'secure').map(({ node }) => node);
-  const seen = await parts.observer.observe({ nodes, facts: ['stage'], kubernetes: false }, signal);
+  const seen = await parts.observer.observe({ nodes, facts: COMPONENT_FACTS, kubernetes: false }, signal);
 
-  return nodes.filter((name) => nodeIn(seen, name)?.reached.kind !== 'secure');
+  const silent = nodes.filter((name) => nodeIn(seen, name)?.reached.kind !== 'secure');
+  if (silent.length > 0) return `${nodesText(silent)} stopped answering`;
+
+  // After a sound restart of its API server, the kubelet may take five minutes to start it again.
+  const managers = new Set(seen.nodes.map((node) => stateOfComponent(node, 'kube-controller-manager').kind));
+  return managers.has('down') && !managers.has('sound') ? 'no controller manager runs yet' : undefined;
 }
 
 /** The events reach the journal, so the log outlives the pod that the revert replaces. */
 async function keepEvidence({ parts, signal }: Run, reverted: readonly Change[]): Promise<void> {
   for (const { step, watch, broke } of reverted) {
-    const about = { step: step.id, ...(step.node !== undefined && { node: step.node }) };
+    const lines = broke === undefined ? [] : await watch.readEvidence(broke, signal);
+    if (lines.length === 0) continue;
 
-    for (const line of broke === undefined ? [] : await watch.readEvidence(broke, signal))
-      parts.emit({ kind: 'step-progress', message: `log of ${broke?.component}: ${line}` }, about);
+    const message = [`the log of ${broke?.component} ended with:`, ...lines.map(visibleText)].join('\n  ');
+    parts.emit({ kind: 'step-progress', message, isNotice: true }, { step: revertIdOf(step), node: step.node ?? '' });
   }
 }
 
@@ -166,7 +172,7 @@ interface Result {
 
 function describeResult(failure: Ending, { choice, log, results }: Result): Ending {
   const isBack = ({ step }: Change): boolean =>
-    results.some((result) => result.kind === 'done' && result.step.id === `revert/${step.id}`);
+    results.some((result) => result.kind === 'done' && result.step.id === revertIdOf(step));
   const back = choice.reverted.filter(isBack);
   const [error] = results.flatMap((result) => (result.kind === 'failed' ? result.error : []));
   const isComplete = back.length === choice.reverted.length;
@@ -184,7 +190,7 @@ function describeResult(failure: Ending, { choice, log, results }: Result): Endi
     !isComplete && `The way back is not tried again, and the change may still be on ${nodesOf(keeping)}.`,
     ...keptTexts(choice),
     ...credentialTexts(back),
-    error?.hint ?? failure.hint,
+    error?.hint ?? failure.hint?.replace(WAITING_IS_USELESS, ''),
     'The file still has the edit, so correct it before the next `ichor apply`.',
   ]);
 }

@@ -28,6 +28,7 @@ import {
   type StepDefinition,
 } from './step-kind.ts';
 import type { Step, Texts } from './step.ts';
+import { endBackOff } from './end-back-off.ts';
 
 export interface Revert {
   /** The step whose change goes back. */
@@ -44,11 +45,15 @@ export interface Revert {
 /** How long Talos' controllers may take to begin restarting the affected services. */
 const CONTROLLER_DELAY_MS = 2_000;
 
+export function revertIdOf({ id }: Step): string {
+  return `revert/${id}`;
+}
+
 export function makeRevertStep(revert: Revert, waitsFor: Texts): Step {
   const { step } = revert;
   const made: Step = {
     ...step,
-    id: `revert/${step.id}`,
+    id: revertIdOf(step),
     kind: 'revert-change',
     args: {},
     reason: { fact: 'something that worked before the change has failed since' },
@@ -88,6 +93,7 @@ function definitionFor(revert: Revert): StepDefinition {
     }),
     describe: () => `take back the step "${original.describe(step)}"`,
     judge: (_step, observation, before, accepted = 0) => judge(revert, observation, before, accepted),
+    whileWaiting: ({ node = '' }, tools, report) => endBackOff(node, tools, report),
     action: {
       ...(reboots && { settleMs: 30_000 }),
       run: (own, context) => changeNode(own, context, (node) => run(revert, context, node), { goesAway: reboots }),

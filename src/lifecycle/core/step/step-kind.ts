@@ -89,6 +89,8 @@ export interface StepDefinition<S extends Step = Step> {
   readonly readsManifests?: true;
   /** How long the step may take in all before it counts as failed. */
   readonly deadlineMs: number;
+  /** The action gives up long before that deadline, and says so itself. */
+  readonly hasOwnPatience?: true;
   /** Adds to or overrides the default traits of the step's impact. */
   traits?(step: S): Traits;
   /** True if the step resolves this config difference. Defaults to the settings in its `sends` trait. */

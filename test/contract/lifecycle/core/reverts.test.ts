@@ -7,6 +7,7 @@ import { readActiveMachineConfig } from '../../../../src/talos-api/resources/mac
 import { BREAKING_EDITS, type BreakingEdit } from '../../../support/breaking-edits.ts';
 import { broughtUp, edited, FILE, line } from '../../../support/edited-cluster.ts';
 import { operatorWorld, type OperatorWorld, type WorldOptions } from '../../../support/example-world.ts';
+import { advance, EMPTY_PROGRESS } from '../../../../src/app/views/progress.ts';
 
 const MINUTE = 60_000;
 const KEY = 'limits: { onFailure: revert }\n';
@@ -89,11 +90,8 @@ test('the log of the crash is reported before the revert replaces its pod', asyn
 
   await world.apply();
 
-  const evidence = world.events.findIndex(
-    (event) => 'message' in event && /^log of kube-apiserver: .*tls/.test(event.message),
-  );
-  expect(evidence).toBeGreaterThan(0);
-  expect(evidence).toBeLessThan(world.events.findIndex(({ step }) => step?.startsWith('revert/')));
+  const [first] = world.events.filter(({ step }) => step?.startsWith('revert/'));
+  expect(first).toMatchObject({ message: expect.stringMatching(/^the log of kube-apiserver ended with:\n.*tls/) });
 });
 
 test("a node's own failure takes back only that node, and the end names those that keep the change", async () => {
@@ -106,6 +104,17 @@ test("a node's own failure takes back only that node, and the end names those th
   expect(message).toContain('The change was taken back on cp-3');
   expect(hint).toMatch(/The change stays on cp-1.*cp-2/);
   expect(await nodesWith(world, 'systemReserved')).toEqual(['cp-1', 'cp-2']);
+});
+
+test('the board counts the steps of the way back, and still shows the failed step', async () => {
+  const world = await edited(withPatches(`${PAIR}${KEY}`, reservation.patch), {}, SAVED.pair);
+  await world.apply();
+
+  let progress = EMPTY_PROGRESS;
+  for (const event of world.events) progress = advance(progress, event);
+
+  expect(progress.stepsAll).toBe(progress.steps.size);
+  expect(progress.steps.get('change-config/cp-1')?.state).toBe('failed');
 });
 
 test('a failed pod test takes the change back on all nodes, in reverse order and one at a time', async () => {
