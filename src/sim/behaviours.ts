@@ -111,7 +111,7 @@ export const BEHAVIOURS: readonly Behaviour[] = [
   },
   {
     name: 'follow-config',
-    what: 'A config change restarts the affected kubelet, static pod or extension service. A kubelet or static pod with an argument or feature gate that Ichor knows to be wrong for its version never becomes healthy. A few wrong values make those, containerd or etcd crash; other settings are accepted. A service stops crashing after twenty rounds, and stays unhealthy.',
+    what: 'A config change restarts the affected kubelet, static pod or extension service. A kubelet or static pod with an argument or feature gate that Ichor knows to be wrong for its version never becomes healthy. A few wrong values make those, containerd or etcd crash; other settings are accepted. A service stops crashing after fifteen rounds, and stays unhealthy.',
     mark: 'read in source',
     source:
       'siderolabs/talos internal/app/machined/pkg/controllers: k8s/{kubelet_spec,kubelet_service,control_plane_static_pod}.go, runtime/extension_service.go',

@@ -149,6 +149,7 @@ function isExit({ message }: ServiceEvent): boolean {
   return message.includes('going to restart') && !message.includes(TOO_EARLY);
 }
 
-function isFreshStart({ state }: ServiceEvent): boolean {
-  return state !== 'Running' && state !== 'Waiting';
+/** After each crash of containerd, Talos reports in the state Stopping that the pods still hold its cgroup. */
+function isFreshStart({ state, message }: ServiceEvent): boolean {
+  return state !== 'Running' && state !== 'Waiting' && !message.startsWith('Failed to remove cgroup');
 }

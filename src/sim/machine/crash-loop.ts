@@ -5,7 +5,8 @@ import { runOf, startJob, type Turn } from './turn.ts';
 /** Talos restarts a service after this pause (system/runner/restart/restart.go). */
 const RESTART_MS = 5_000;
 /** A world must come to rest, so this many rounds stand for a loop without an end. */
-const MAX_ROUNDS = 20;
+const MAX_ROUNDS = 15;
+const BUSY_CGROUP = 'Failed to remove cgroup for Process(["/bin/containerd"]), cgroups: unable to remove paths';
 
 interface ServiceCrash {
   readonly id: string;
@@ -22,10 +23,15 @@ export function crashService(turn: Turn, { id, job, lastLog, health }: ServiceCr
   const exit = isProcess ? 'exit status 1' : `task "${id}" failed: exit code 1`;
   const notes = runOf(turn).services[id]?.notes ?? [];
   const rounds = notes
-    .slice(notes.findLastIndex(({ state }) => state !== 'Running' && state !== 'Waiting') + 1)
+    .slice(
+      notes.findLastIndex(
+        ({ state, message }) => state !== 'Running' && state !== 'Waiting' && message !== BUSY_CGROUP,
+      ) + 1,
+    )
     .filter(({ message }) => message.includes('going to restart')).length;
 
   const error = `Error running ${runner}, going to restart forever: ${exit} (last log ${JSON.stringify(lastLog)})`;
+  if (isProcess) setService(turn, id, 'Stopping', BUSY_CGROUP);
   setService(turn, id, 'Waiting', error);
   setService(turn, id, 'Running', `Started task ${id} (PID ${202 + rounds}) for container ${id}`);
   setHealth(turn, id, { healthy: false, message: health });

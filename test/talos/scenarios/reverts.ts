@@ -10,12 +10,12 @@ import { expectSaid } from './watching.ts';
 type Trial = readonly [edit: BreakingEdit, by: 'apply' | 'watch'];
 
 export const revertsAlone = revertScenario('revert-single', 1, [
-  [BREAKING_EDITS.reservation, 'watch'],
-  [BREAKING_EDITS.admissionPlugin, 'watch'],
-  [BREAKING_EDITS.messageSize, 'apply'],
-  [BREAKING_EDITS.controller, 'watch'],
   [BREAKING_EDITS.compaction, 'apply'],
+  [BREAKING_EDITS.controller, 'watch'],
+  [BREAKING_EDITS.messageSize, 'apply'],
   [BREAKING_EDITS.dnsAddress, 'apply'],
+  [BREAKING_EDITS.admissionPlugin, 'watch'],
+  [BREAKING_EDITS.reservation, 'watch'],
 ]);
 
 export const revertsOfThree = revertScenario('revert-three', 3, [
