@@ -16,11 +16,13 @@ export function wayBackFindings(cluster: Cluster, steps: readonly Step[]): reado
   const [configs = [], versions = []] = ['config', 'version'].map((kind) =>
     steps.filter((step) => wayBackOf(step).kind === kind),
   );
+  const trials = steps.filter((step) => step.impact === 'network' && wayBackOf(step).kind === 'unconcerned');
   const hasSync = steps.some((step) => traitsOf(step).syncsManifests);
 
   const promises = [
     configs.length > 0 && `a config change on ${nodesOf(configs)} that breaks its node or the pod test is taken back`,
     versions.length > 0 && `an upgrade of ${nodesOf(versions)} that breaks its node is taken back on that node`,
+    trials.length > 0 && `a network change on ${nodesOf(trials)} is taken back only during its own trial`,
     hasSync &&
       configs.some((step) => traitsOf(step).precedesManifests) &&
       "a change of Talos' manifests cannot be taken back once they are synced",

@@ -84,7 +84,7 @@ export async function readOperation<Facts>(
   const drafted = mayRefuse ? withoutRefusedWork(complete, input) : complete;
   const findings = [...drafted.findings, ...((await operation.readFindings?.(deps, drafted, signal, input)) ?? [])];
   if (!isForDrift) findings.push(...((await operation.checkFiles?.(deps, drafted, signal)) ?? []));
-  if (mayRefuse) findings.push(...wayBackFindings(input.cluster, drafted.steps));
+  if (mayRefuse || operation.rotates !== undefined) findings.push(...wayBackFindings(input.cluster, drafted.steps));
   findings.push(...(await readOverwrittenClaims(deps.tools, { observation, plan: drafted }, signal)));
   const drained = await withDrainFindings(
     deps.tools,

@@ -87,7 +87,8 @@ export async function revertRound(
   const doubt = isOfNodes ? undefined : await whyPodTestMayMislead(run);
   if (doubt !== undefined)
     return withHints(failure, [failure.hint, `Nothing was taken back, since the test may fail only because ${doubt}.`]);
-  if (choice.reverted.length === 0) return withHints(failure, [failure.hint, ...keptTexts(choice)]);
+  if (choice.reverted.length === 0)
+    return withHints(failure, [failure.hint, 'Nothing was taken back.', ...keptTexts(choice)]);
 
   run.progress.heldEdits = choice.reverted.map(({ step }) => heldEditOf(step, run.input));
   await keepEvidence(run, choice.reverted);

@@ -35,7 +35,10 @@ export const sendSecrets = defineStep<SendStep>({
   readsKubernetes: true,
   deadlineMs: 10 * 60_000,
   sendsConfig: 'other',
-  traits: ({ args: { secrets = [] } }) => ({ affectsTraffic: secrets.some((id) => !TALOS_API_SECRETS.has(id)) }),
+  traits: ({ args: { secrets = [] } }) => ({
+    lasts: 'it is part of a rotation',
+    affectsTraffic: secrets.some((id) => !TALOS_API_SECRETS.has(id)),
+  }),
   describe: ({ node, args }) => `${args.does} on ${node}`,
   outcome: ({ args }) => ({ does: [args.does] }),
   judge,

@@ -165,6 +165,30 @@ test.each([
   expect(findings.filter(({ rule }) => rule === 'way-back')).toMatchObject([{ message: expect.stringContaining(why) }]);
 });
 
+test.each([
+  ['v1.35.5', /^an upgrade of .* that breaks its node is taken back on that node$/],
+  ['v1.36.3', /cannot be taken back, since a new minor of Kubernetes/],
+])('the plan says whether an upgrade of Kubernetes to %s can be taken back', async (version, message) => {
+  const world = await edited(`${PAIR.replace('v1.35.4', version)}${KEY}`, {}, SAVED.pair);
+
+  const { findings } = (await world.plan()).plan;
+
+  expect(findings.filter(({ rule }) => rule === 'way-back')).toMatchObject([
+    { message: expect.stringMatching(message) },
+  ]);
+});
+
+test('after a revert, the records are those of a cluster that has never had the edit', async () => {
+  const world = await edited(withPatches(`${PAIR}${KEY}`, reservation.patch), {}, SAVED.pair);
+  const pendingEdits = async () => (await world.status()).evidence.pending;
+  const before = await pendingEdits();
+
+  await world.apply();
+
+  expect(JSON.stringify(before)).toContain('systemReserved');
+  expect(await pendingEdits()).toEqual(before);
+});
+
 test('a revert that restores a credential says so, and does not show it', async () => {
   const login = (password: string) => ({
     apiVersion: 'v1alpha1',
