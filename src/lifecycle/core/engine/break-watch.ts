@@ -27,9 +27,9 @@ import {
 } from '../step/components.ts';
 import type { Step, Texts } from '../step/step.ts';
 import { BrokenError, revertsOnFailure } from '../step/way-back.ts';
-import type { WaitCause } from './wait-cause.ts';
 import type { Engine, StepOutcome } from './engine.ts';
 import { traitsOf } from '../step/step-kind.ts';
+import { causeText } from '../../../health/run-causes.ts';
 
 /** Something that worked before a step, and does not after it. */
 export interface Break {
@@ -344,11 +344,18 @@ function isCrashLoop(problem: NodeProblem | undefined): problem is NodeProblem {
   return problem?.kind === 'crash' && problem.isHandover !== true;
 }
 
-/** The doctor's cause, if it is about the same crash loop, has the better advice. */
-export function breakError(node: string, broke: Break, cause?: WaitCause): IchorError {
-  const { message } = broke;
-  const isSame = cause?.isCrashLoop === true && cause.message.includes(broke.component ?? message);
-  const hint = isSame ? cause.hint : broke.hint;
+/** The doctor's cause of the same crash loop knows more, such as the setting and its line in the file. */
+export async function breakError(
+  { readCauses }: Pick<Engine, 'readCauses'>,
+  { node = '' }: Step,
+  broke: Break,
+  signal: AbortSignal,
+): Promise<IchorError> {
+  const causes = await readCauses?.(signal).catch(() => undefined);
+  const cause = causes?.all.find(
+    ({ nodes, summary }) => nodes.includes(node) && summary.includes(`${broke.component} keeps crashing`),
+  );
+  const message = cause === undefined ? `${node}: ${broke.message}` : causeText(cause);
 
-  return new IchorError('failed', `${node}: ${message}`, { hint: `${WAITING_IS_USELESS}${hint}` });
+  return new IchorError('failed', message, { hint: `${WAITING_IS_USELESS}${cause?.remedy ?? broke.hint}` });
 }

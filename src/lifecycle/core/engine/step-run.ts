@@ -162,7 +162,7 @@ export class StepRun {
       const wait = { ...optional('note', this.#causes.bootNote(this.#latestObservation) ?? podNote), ...known };
       if (cause?.isFinal === true) return this.#report.fail(deadEndError(cause));
       const broke = this.#isDue ? undefined : await this.#breaks.follow(this.#latestObservation, signal);
-      if (broke !== undefined) return this.#report.fail(breakError(this.#deps.step.node ?? '', broke, cause));
+      if (broke !== undefined) return this.#report.fail(await breakError(engine, this.#deps.step, broke, signal));
       const spent = monotonic(engine.clock) - this.#startedAt;
       if (spent >= kind.deadlineMs) return this.#report.fail(deadlineError(this.#deps, wait, spent, cause));
       this.#report.wait(wait.what, cause, wait.isQueued !== undefined, wait.note);

@@ -45,7 +45,7 @@ export async function withLateBreaks(
     if (change.broke === undefined) return outcome;
 
     const { step } = change;
-    return new StepReport(engine, step, kindOf(step)).fail(breakError(step.node ?? '', change.broke));
+    return new StepReport(engine, step, kindOf(step)).fail(await breakError(engine, step, change.broke, signal));
   });
 
   return Promise.all(judged);
