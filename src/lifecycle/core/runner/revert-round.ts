@@ -48,7 +48,11 @@ export async function withLateBreaks(
     return new StepReport(engine, step, kindOf(step)).fail(await breakError(engine, step, change.broke, signal));
   });
 
-  return Promise.all(judged);
+  // A failure must be on record even if the run is stopped now, or a watcher would repeat it.
+  return Promise.all(judged).catch((reason: unknown) => {
+    if (signal.aborted) return outcomes;
+    throw reason;
+  });
 }
 
 /** What crashes after a later restart of the node's components is judged by that later step. */
