@@ -6,8 +6,9 @@ import type { Cluster } from '../../../spec/model.ts';
 import { withoutNodeName } from '../step/outcome.ts';
 import { kindOf, traitsOf } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
-import { revertsOnFailure, wayBackOf } from '../step/way-back.ts';
+import { isSameMinor, revertsOnFailure, wayBackOf } from '../step/way-back.ts';
 import { nodesText } from './pending-text.ts';
+import { etcdVersion } from '../../../catalog/etcd-arguments.ts';
 
 export function wayBackFindings(cluster: Cluster, steps: readonly Step[]): readonly Finding[] {
   if (!revertsOnFailure(cluster)) return [];
@@ -22,6 +23,8 @@ export function wayBackFindings(cluster: Cluster, steps: readonly Step[]): reado
   const promises = [
     configs.length > 0 && `a config change on ${nodesOf(configs)} that breaks its node or the pod test is taken back`,
     versions.length > 0 && `an upgrade of ${nodesOf(versions)} that breaks its node is taken back on that node`,
+    versions.some(bringsEtcdMinor) &&
+      'the upgrade brings a new minor of etcd, so it cannot be taken back once the last control plane has it',
     trials.length > 0 && `a network change on ${nodesOf(trials)} is taken back only during its own trial`,
     hasSync &&
       configs.some((step) => traitsOf(step).precedesManifests) &&
@@ -41,4 +44,11 @@ export function wayBackFindings(cluster: Cluster, steps: readonly Step[]): reado
   });
 
   return [...promises, ...limits].flatMap((message) => (message === false ? [] : { ...byRule('way-back'), message }));
+}
+
+function bringsEtcdMinor(step: Step): boolean {
+  const { upgrades, setsVersion } = traitsOf(step);
+  if (upgrades !== 'control-plane' || setsVersion === undefined) return false;
+
+  return !isSameMinor(etcdVersion(setsVersion.from) ?? '', etcdVersion(setsVersion.to) ?? '');
 }
