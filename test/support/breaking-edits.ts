@@ -68,7 +68,7 @@ export const BREAKING_EDITS = {
   renewDeadline: {
     breaks: 'kube-scheduler',
     ...argument('scheduler', 'leader-elect-renew-deadline', '60s'),
-    cause: /must be greater than RenewDeadline/i,
+    cause: /must be greater than `RenewDeadline`/,
   },
   dnsAddress: {
     breaks: 'DNS',

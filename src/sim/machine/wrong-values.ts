@@ -24,7 +24,7 @@ export function wrongValue(facts: ConfigFacts, component: Component | 'kubelet')
 
   const renewSeconds = secondsOf(extraArgs['leader-elect-renew-deadline'] ?? '10s');
   const leaseSeconds = secondsOf(extraArgs['leader-elect-lease-duration'] ?? '15s');
-  return renewSeconds >= leaseSeconds ? 'LeaseDuration must be greater than RenewDeadline' : undefined;
+  return renewSeconds >= leaseSeconds ? 'leaseDuration: must be greater than `RenewDeadline`' : undefined;
 }
 
 /** NaN unless the duration is in whole seconds. */
