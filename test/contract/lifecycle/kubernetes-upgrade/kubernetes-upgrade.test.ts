@@ -74,6 +74,7 @@ test('the parts go in order, each on one node after another, and nothing reboots
   `);
   expect(plan.findings.map(({ message }) => message)).toEqual([
     expect.stringMatching(/updates .*kube-proxy \(\S+:v1.35.4 → \S+:v1.36.3\)/),
+    'Kubernetes v1.36.3 has a later patch release',
   ]);
   expect(result, result.message).toMatchObject({ exit: 0, plan: { steps: [], differences: [] } });
   expect((await after.kubernetesNodes()).map(({ kubeletVersion }) => kubeletVersion)).toEqual(
@@ -294,6 +295,7 @@ test('an object that GitOps owns, or whose field somebody has changed, stays as 
   expect(plan.findings.filter(({ rule }) => rule !== 'endpoint-gap').map(({ message }) => message)).toEqual([
     expect.stringContaining('ConfigMap kube-system/kube-flannel-cfg as it is: kubectl-edit has changed .data'),
     expect.stringContaining('DaemonSet kube-system/kube-proxy as it is: it belongs to Argo CD (Application net)'),
+    'Kubernetes v1.36.3 has a later patch release',
   ]);
   expect(result, result.message).toMatchObject({ exit: 0 });
   expect(await imageOf(after, 'kube-proxy')).toBe('registry.k8s.io/kube-proxy:v1.35.4');
@@ -318,7 +320,10 @@ test('an argument that would block the upgrade goes with it, or first in a saved
   expect(shown[0]).toMatchObject({
     steps: [{ id: 'probe-pods/before' }, { id: 'change-config/cp-1' }, { id: 'probe-pods/after' }],
     differences: [],
-    findings: [{ severity: 'notice', message: expect.stringMatching(/v1.35.4 follows.*pod-infra-container-image/) }],
+    findings: [
+      { severity: 'notice', message: expect.stringMatching(/v1.35.4 follows.*pod-infra-container-image/) },
+      { rule: 'later-patch-release' },
+    ],
   });
 });
 
