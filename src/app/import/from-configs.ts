@@ -2,8 +2,12 @@
  * Converts complete machine configs into a checked cluster file. All importers except talhelper use this. It derives keys, adds patches for
  * the rest, replaces secrets with references, then renders the result and compares it with the input.
  */
+import { stringify } from 'yaml';
 import { IchorError } from '../../base/errors.ts';
 import type { Random } from '../../base/system.ts';
+import { futurePatchOf, NEWEST } from '../../catalog/versions.ts';
+import { unknownSettings, type UnknownSetting } from '../../observe/machine-config/unknown-settings.ts';
+import { isWholeDocument } from '../../talos/settings/setting.ts';
 import { bundleFromMachineConfig } from '../../secrets/bundle-extract.ts';
 import { secretValuesOf } from '../../secrets/redact.ts';
 import { sampleBundle } from '../../secrets/sample-bundle.ts';
@@ -162,6 +166,14 @@ async function countErrors(
     .size;
 }
 
+/** Unknown kinds of documents are left out: the table of settings hides all of them but their names. */
+function unknownFieldsOf(configs: readonly MachineConfig[]): readonly UnknownSetting[] {
+  return configs
+    .flatMap(({ documents }) => documents)
+    .flatMap(({ value }) => unknownSettings(stringify(value), futurePatchOf(NEWEST.minor)))
+    .filter((setting) => !isWholeDocument(setting));
+}
+
 /** Adds patch files, references and add-ons, then checks the file and compares its configs with the old ones. */
 async function completeDraft(
   made: ConfigsDraft,
@@ -183,6 +195,7 @@ async function completeDraft(
       secret: [...(input.variables ?? []), ...bundleVariables(bundle, input.paths)],
       nonSecret: [],
       variableValues: input.variableValues ?? [],
+      unknownFields: unknownFieldsOf(configs),
       ...(input.paths.variables !== undefined && { targetFile: input.paths.variables }),
     },
   );

@@ -25,7 +25,9 @@ test.each(MANIFESTS)(
   (contents) => {
     const values = valuesOfPatch(manifest(contents));
 
-    expect(values.flatMap(hiddenPartsOfForeignValue)).toEqual([{ text: contents.trim(), name: 'A_CONTENTS' }]);
+    expect(values.flatMap((value) => hiddenPartsOfForeignValue(value))).toEqual([
+      { text: contents.trim(), name: 'A_CONTENTS' },
+    ]);
     expect(values.flatMap(hiddenPartsOfClearValue)).toEqual([]);
   },
 );
@@ -43,7 +45,9 @@ test.each([
     'EXTRA_ARGS_API_TOKEN',
   ],
 ])('of the foreign patch `%s`, only one value is hidden', (patch, name) => {
-  expect(valuesOfPatch(parse(patch)).flatMap(hiddenPartsOfForeignValue)).toEqual([{ text: 'hidden', name }]);
+  expect(valuesOfPatch(parse(patch)).flatMap((value) => hiddenPartsOfForeignValue(value))).toEqual([
+    { text: 'hidden', name },
+  ]);
 });
 
 test('the password of a URL is hidden even in a manifest that the user keeps in the clear', () => {

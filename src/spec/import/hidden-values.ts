@@ -20,19 +20,20 @@ export interface HiddenPart {
 /** Keys whose values say what a thing is, in whatever map they stand. */
 const STRUCTURAL_KEYS: readonly string[] = ['apiVersion', 'kind', '$patch'];
 
-/** What is hidden of a value from a node, a rendered config, a Terraform state or a decrypted file. */
-export function hiddenPartsOfForeignValue(value: PatchValue): readonly HiddenPart[] {
+/** What is hidden of a value from a node, a rendered config, a Terraform state or a decrypted file. `isUnknown`: its field is newer than Ichor's schemas. */
+export function hiddenPartsOfForeignValue(value: PatchValue, isUnknown = false): readonly HiddenPart[] {
   const variable = environmentVariableOf(value);
   const text = (variable?.value ?? value.text).trim();
 
-  const isPublic = variable === undefined ? !isFreeText(value) : isPublicVariable(variable.name);
+  const isPublic = variable === undefined ? !isFreeText(value, isUnknown) : isPublicVariable(variable.name);
   if (isPublic || !mayBeSecret(text)) return hiddenPartsOfClearValue(value);
 
   return [{ text, name: variableNameFor(value) }];
 }
 
-function isFreeText({ setting, keys }: PatchValue): boolean {
-  if (visibilityOf(setting) !== 'text' || STRUCTURAL_KEYS.includes(keys.at(-1) ?? '')) return false;
+function isFreeText({ setting, keys }: PatchValue, isUnknown: boolean): boolean {
+  if (STRUCTURAL_KEYS.includes(keys.at(-1) ?? '')) return false;
+  if (visibilityOf(setting) !== 'text' && !isUnknown) return false;
 
   // Beside their keys, the bundle's fields have only certificates and the names of keys.
   return !isBundleField(parseSetting(setting).kind, keys);

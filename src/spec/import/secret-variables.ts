@@ -4,7 +4,7 @@
  */
 import { isAlias, isScalar, parseAllDocuments, visit, type Document, type Scalar } from 'yaml';
 import { isSecretVariable } from '../../base/secret-guesses.ts';
-import { settingLabel } from '../../talos/settings/setting.ts';
+import { isWithinSetting, settingLabel, type SettingName } from '../../talos/settings/setting.ts';
 import { visibilityOf } from '../../talos/settings/table.ts';
 import type { ResolvedFeature } from '../node-features.ts';
 import { VARIABLES } from '../patch-variables.ts';
@@ -48,6 +48,8 @@ export interface KnownVariables {
   readonly decryptedTexts?: readonly string[];
   /** What variables have filled before, which is hidden in public settings too. */
   readonly variableValues?: readonly string[];
+  /** The fields that a newer Talos has added to a known document. They are not public, even if that document is. */
+  readonly unknownFields?: readonly SettingName[];
 }
 
 /** Replaces secrets with variable references, creating a variable for each unknown secret. */
@@ -173,7 +175,10 @@ function withVariablesForSecrets(patch: DraftPatch, node: string, names: Variabl
       const isForeign = names.isDecrypted(value.text) || (patch.isForeign === true && !isNumber(scalar, value));
       const isPublic = visibilityOf(value.setting) === 'public';
       const parts = isForeign
-        ? [...hiddenPartsOfForeignValue(value), ...(isPublic ? names.variableValuesIn(value) : [])]
+        ? [
+            ...hiddenPartsOfForeignValue(value, names.isUnknown(value)),
+            ...(isPublic ? names.variableValuesIn(value) : []),
+          ]
         : [...hiddenPartsOfClearValue(value), ...names.secretsOfClearFiles(value.text)];
       if (parts.length === 0) continue;
 
@@ -248,6 +253,7 @@ class VariableNames {
   readonly #targetFile: string | undefined;
   readonly #decryptedTexts: readonly string[];
   readonly #variableValues: readonly string[];
+  readonly #unknownFields: readonly SettingName[];
   /** The node or role whose value was the first to get each name. */
   readonly #firstNodes = new Map<string, string>();
   readonly #used = new Map<string, SecretVariable>();
@@ -262,6 +268,7 @@ class VariableNames {
     this.#nonSecret = nonSecret;
     this.#targetFile = targetFile;
     this.#variableValues = variableValues;
+    this.#unknownFields = known.unknownFields ?? [];
     this.#decryptedTexts = decryptedTexts.map((text) => text.trim());
     this.#reservedNames = new Set([...written].filter((name) => !secret.some((variable) => variable.name === name)));
   }
@@ -287,6 +294,10 @@ class VariableNames {
 
   get hasDecryptedTexts(): boolean {
     return this.#decryptedTexts.length > 0;
+  }
+
+  isUnknown({ setting }: PatchValue): boolean {
+    return this.#unknownFields.some((field) => isWithinSetting(setting, field));
   }
 
   isDecrypted(text: string): boolean {

@@ -5,7 +5,7 @@ import type { Operation } from '../../../../src/lifecycle/core/index.ts';
 import { operations } from '../../../../src/lifecycle/subjects.ts';
 import { broughtUp, edited, FILE, line } from '../../../support/edited-cluster.ts';
 import { activeText, operatorWorld, type OperatorWorld } from '../../../support/example-world.ts';
-import { importRunning } from '../../../support/imported-life.ts';
+import { importRunning, valuesIn } from '../../../support/imported-life.ts';
 import { operatorShell } from '../../../support/operator-shell.ts';
 import { saveWorld } from '../../../support/saved-world.ts';
 
@@ -34,10 +34,11 @@ async function applyAndImport(world: OperatorWorld): Promise<string> {
   const run = await world.apply();
   expect(run.exit, run.message).toBe(0);
   await expectSettled(world);
-  const { text, findings } = await importRunning(world);
+  const { text, findings, variables } = await importRunning(world);
   expect(findings.filter(({ severity }) => severity === 'error')).toEqual([]);
   expect(text).not.toContain('PRIVATE KEY');
-  await expectSettled(await operatorWorld({ text }, { inside: world }));
+  const secretOf = valuesIn(Object.fromEntries(variables.map(({ name, value = '' }) => [name, value])));
+  await expectSettled(await operatorWorld({ text }, { inside: world, secretOf }));
   return text;
 }
 
@@ -53,7 +54,8 @@ test.each([
 
   expect(JSON.stringify(plan)).not.toContain('hush');
   expect(plan.findings.filter(({ rule }) => rule === 'talos-without-notes')).toHaveLength(from === to ? 0 : 1);
-  expect(imported.match(/hush/g)).toHaveLength(patches.length);
+  expect(imported).toContain('FutureConfig');
+  expect(imported).not.toMatch(/word: hush/);
   const running = await activeText(world, 'w-2');
   expect(running.match(/hush/g)).toHaveLength(patches.length);
   expect(running.includes('KubeClusterConfig')).toBe(from !== 'v1.13.9');
