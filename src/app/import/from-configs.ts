@@ -36,6 +36,7 @@ import {
   type SecretVariable,
   exposedVariableNotes,
 } from '../../spec/import/secret-variables.ts';
+import { withSecretNamesInPatches } from '../../spec/import/secret-names.ts';
 import { isControlledByKey, type Key } from '../../spec/import/settings.ts';
 import { specText } from '../../spec/import/write-spec.ts';
 import { loadCluster } from '../../spec/load.ts';
@@ -188,7 +189,7 @@ async function completeDraft(
   );
   const referring = withReferences(
     withLiterals(
-      files.draft,
+      withSecretNamesInPatches(files.draft, made.configs, input.variableValues ?? []),
       configs.flatMap(({ documents }) => documents),
     ),
     {

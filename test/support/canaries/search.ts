@@ -54,19 +54,11 @@ function mayAppear(canary: Canary, origin: Origin, sighting: Sighting): boolean 
   const { audience, isPrintedUnknowingly } = sighting;
 
   if (NAMES.is(canary)) return true;
-  if (audience === 'cluster file')
-    return isPublic(canary) && (origin !== 'reference' || !hasRecord(sighting) || ONLY_AS_KEY.has(canary));
+  if (audience === 'cluster file') return isPublic(canary) && (origin !== 'reference' || !hasRecord(sighting));
   if (origin === 'reference') return isPrintedUnknowingly === true && isPublic(canary);
 
   return isPublic(canary) || (origin === 'clear' && audience === 'review');
 }
-
-/** An import can write these only under `certSANs`, which takes no reference. Its report names the line. */
-const ONLY_AS_KEY = matchSettings(
-  'machine.certSANs',
-  'cluster.apiServer.certSANs',
-  'KubeAPIServerConfig.certExtraSANs',
-);
 
 /** An import of files cannot know what a reference has filled, and neither can one of values that were sent by hand. */
 function hasRecord({ occasion }: Sighting): boolean {

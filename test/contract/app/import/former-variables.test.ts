@@ -3,19 +3,21 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { stringify } from 'yaml';
+import { exposedVariableNotes } from '../../../../src/spec/import/secret-variables.ts';
 import { watchedCluster } from '../../../support/canaries/watched-cluster.ts';
 
 const VALUES = { DOMAIN: 'hidden.example', BURST: '73915' };
 
 const PATCH = {
   machine: {
+    certSANs: ['api.${DOMAIN}'],
     sysctls: { 'kernel.domainname': '${DOMAIN}' },
     nodeLabels: { site: 'talos.${DOMAIN}', tier: 'db', '${DOMAIN}/rack': 'one' },
     kubelet: { extraArgs: { 'kube-api-burst': '${BURST}' } },
   },
 };
 
-async function clusterWithVariables(patch: object = PATCH) {
+async function clusterWithVariables() {
   const cluster = await watchedCluster('v1.13.9');
   const read = (name: string): string => readFileSync(join(cluster.folder, name), 'utf8');
   const write = (name: string, text: string): void => writeFileSync(join(cluster.folder, name), text, { mode: 0o600 });
@@ -23,7 +25,7 @@ async function clusterWithVariables(patch: object = PATCH) {
   const plain = read('cluster.yaml');
   const variables = Object.fromEntries(Object.keys(VALUES).map((name) => [name, { file: `${name}.txt` }]));
   for (const [name, value] of Object.entries(VALUES)) write(`${name}.txt`, value);
-  write('cluster.yaml', plain + stringify({ variables, patches: [patch] }));
+  write('cluster.yaml', plain + stringify({ variables, patches: [PATCH] }));
 
   const applied = await cluster.run('apply --yes');
   expect(applied.code, applied.output).toBe(0);
@@ -43,14 +45,10 @@ test('`import cluster` makes variables of them again, and its first plan is empt
   expect(await run('plan -f new/cluster.yaml')).toMatchObject({ code: 0 });
 });
 
-test('`import cluster` names the line of a key that takes no reference', async () => {
-  const { run } = await clusterWithVariables({ machine: { certSANs: ['talos.${DOMAIN}'] } });
-  await run('talosconfig --to talosconfig');
+test('a key that takes no reference is named by its line', () => {
+  const notes = exposedVariableNotes('name: home\nendpoint: https://api.hidden.example:6443\n', [VALUES.DOMAIN]);
 
-  const { output } = await run('import cluster --talosconfig talosconfig --to new/cluster.yaml');
-
-  expect(output).toMatch(/line \d+ of the cluster file.*certSANs.*former variable/s);
-  expect(output).not.toContain('hidden.example');
+  expect(notes).toMatchObject([{ kind: 'check', place: 'line 2 of the cluster file', what: 'endpoint' }]);
 });
 
 test.each([false, true])(
