@@ -19,7 +19,7 @@ export type LeakedKey =
   /** Any other key or token that is not among the known secrets. */
   | { readonly kind: 'unknown'; readonly what: string };
 
-/** The secrets of a bundle that sign credentials. Whoever has one can issue an administrator's. */
+/** The secrets of a bundle that sign credentials. Each of them is enough to issue an administrator's credential. */
 export const SIGNING_KEYS: ReadonlySet<SecretName | undefined> = new Set([
   'talos-ca',
   'kubernetes-ca',

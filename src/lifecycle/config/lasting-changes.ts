@@ -47,6 +47,7 @@ function whyItLasts({ facts }: NodeObservation, difference: ConfigDifference): s
   if (!ETCD_IMAGE.is(difference)) return undefined;
 
   const talos = valueOf(facts.talos) ?? '';
-  const [from = '', to = ''] = [difference.from, difference.to].map((image) => etcdVersion(talos, image));
+  const from = etcdVersion(talos, difference.from) ?? '';
+  const to = etcdVersion(talos, difference.to) ?? '';
   return isSameMinor(from, to) ? undefined : 'a new minor of etcd may store what the former one cannot read';
 }

@@ -34,7 +34,7 @@ export interface Revert {
   /** The step whose change goes back. */
   readonly step: Step;
   readonly former: string;
-  /** The config that the step has left. If it is unknown, the node's present one stands in. */
+  /** The config that the step has left. If it is unknown, the node's current config is used. */
   readonly left: string | undefined;
   /** The components that must be sound again. */
   readonly components: Texts;
