@@ -65,6 +65,12 @@ export const ETCD_BEHAVIOURS: readonly Behaviour[] = [
     source: 'recordings 11; 1.11 was not measured and is assumed to match 1.12',
   },
   {
+    name: 'etcd-join-needs-endpoint',
+    what: 'Without the discovery service, a control plane joins etcd only once the machine that has the address of the endpoint serves the Kubernetes API.',
+    mark: 'recorded',
+    source: 'Talos 1.14.1 in containers: the log repeats "etcd is waiting to join the cluster"',
+  },
+  {
     name: 'etcd-learner',
     what: 'A learner that restarts is never promoted. No member can join while a learner exists or a voter is down.',
     mark: 'read in source',

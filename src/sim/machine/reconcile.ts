@@ -50,6 +50,7 @@ import {
   type ClusterState,
   type Turn,
 } from './turn.ts';
+import { addressesOf } from './etcd-peers.ts';
 import { reconcileCertificateTrust } from './follow-secrets.ts';
 import { publishesRestoredCa, publishSecrets } from '../cluster/secret-objects.ts';
 
@@ -161,7 +162,7 @@ function reconcileControlPlane(turn: Turn, cluster: ClusterState): void {
   reconcileVip(turn, clusterOf(turn) ?? cluster);
 }
 
-/** Members find each other through discovery or the endpoint. An endpoint other than Talos' VIP or the node itself is assumed to work. */
+/** Members find each other through discovery or the endpoint. An endpoint that is no running machine's address is assumed to work. */
 function canDiscoverPeers(turn: Turn, { kubernetes }: ClusterState): boolean {
   const { config } = runOf(turn);
   if (config === undefined) return false;
@@ -169,7 +170,14 @@ function canDiscoverPeers(turn: Turn, { kubernetes }: ClusterState): boolean {
   const vip = network.vip?.ip;
   if (isDiscoveryOn) return true;
   if (vip !== undefined && endpoint.includes(`//${vip}:`)) return kubernetes.vips[vip]?.owner !== undefined;
-  return !ownAddresses(turn).some((ip) => endpoint.includes(`//${ip}:`));
+
+  const isEndpoint = (ip: string): boolean => endpoint.includes(`//${ip}:`);
+  if (ownAddresses(turn).some(isEndpoint)) return false;
+
+  const holder = Object.keys(turn.world.machines).find((name) =>
+    addressesOf(turn, name).some(({ ip }) => isEndpoint(ip)),
+  );
+  return holder === undefined || kubernetes.apiServers[holder] !== undefined;
 }
 
 export function staticPodStarted(turn: Turn, pod: Component): void {
