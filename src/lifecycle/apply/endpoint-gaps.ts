@@ -1,15 +1,17 @@
 /** Reports API server restarts that interrupt the endpoint because no other control plane can take it over. */
 import { plural } from '../../base/plural.ts';
+import { knownIpsIn } from '../../observe/facts/known-ips.ts';
 import { byRule } from '../../reference/rules/rules.ts';
+import { controlPlaneAtEndpoint } from '../../spec/etcd-starter.ts';
 import type { Finding } from '../../spec/finding.ts';
-import { controlPlanes, wantedIp } from '../../spec/model.ts';
+import { controlPlanes } from '../../spec/model.ts';
 import { changeConfig } from '../config/index.ts';
 import type { Draft } from '../core/step/draft.ts';
 import { restartedWith, upgradeKubernetes } from '../kubernetes-upgrade/index.ts';
 
-export function endpointGapFindings({ input: { cluster }, steps }: Draft): readonly Finding[] {
+export function endpointGapFindings({ input: { cluster, observation }, steps }: Draft): readonly Finding[] {
   const planes = controlPlanes(cluster);
-  const alone = planes.length === 1 ? planes[0] : planes.find((node) => wantedIp(node) === cluster.endpoint.host);
+  const alone = planes.length === 1 ? planes[0] : controlPlaneAtEndpoint(cluster, knownIpsIn(observation));
   const count = [
     ...changeConfig.among(steps).filter(({ args }) => args.restarts.includes('kube-apiserver')),
     ...upgradeKubernetes.among(steps).filter(({ args }) => restartedWith(args).includes('kube-apiserver')),

@@ -4,6 +4,7 @@
  */
 import { isAtLeastMinor, minorOf } from '../../catalog/version.ts';
 import { earlierReleases, supportsKubernetes } from '../../catalog/versions.ts';
+import { knownIpsIn } from '../../observe/facts/known-ips.ts';
 import { nodeIn, valueOf, type Observation } from '../../observe/facts/observation.ts';
 import type { WantedConfig } from '../../observe/machine-config/wanted-config.ts';
 import { etcdStarters } from '../../spec/etcd-starter.ts';
@@ -30,7 +31,7 @@ export function whyNotStartedWith(
   if (!supportsKubernetes(installed, node.kubernetes)) return `it cannot run Kubernetes ${node.kubernetes}`;
   if (configFor(installed, wanted) === undefined) return 'the file has settings that this version does not support';
   if (node.role === 'worker') return undefined;
-  const planes = etcdStarters(cluster).flatMap(({ name }) => nodeIn(observation, name) ?? []);
+  const planes = etcdStarters(cluster, knownIpsIn(observation)).flatMap(({ name }) => nodeIn(observation, name) ?? []);
   const running = planes.filter(({ reached }) => reached.kind === 'secure');
   // An etcd cluster runs at the version of its oldest member. A new cluster gets the version of the control plane that starts it.
   const isJoinable = (running.length > 0 ? running : planes.slice(0, 1)).some(

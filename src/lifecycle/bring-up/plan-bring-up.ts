@@ -1,6 +1,7 @@
 /** Plans the steps that turn configured nodes into a cluster: etcd, the Kubernetes API, and Ready Nodes. */
 import { controlPlanes, type NodeSpec } from '../../spec/model.ts';
 import {
+  configOf,
   requestConsent,
   factDigests,
   plannedStepIds,
@@ -12,7 +13,11 @@ import { ESTIMATES_MS } from '../core/step/estimates.ts';
 import { nodeIn, valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
 import { isKept, planReboot } from './kept-machines.ts';
 import { etcdText, hasLeftEtcd, isAbandonedLearner, isVoter, readyText } from '../../observe/facts/node-state.ts';
-import { etcdStarters } from '../../spec/etcd-starter.ts';
+import { knownIpsIn } from '../../observe/facts/known-ips.ts';
+import { optional } from '../../base/record.ts';
+import { controlPlaneAtEndpoint, etcdStarters } from '../../spec/etcd-starter.ts';
+import { configValues } from '../../talos/config-values.ts';
+import { effectiveConfig } from '../../talos/effective/effective-config.ts';
 import { bootstrapEtcd } from './steps/bootstrap-etcd.ts';
 import { restartEtcd } from './steps/restart-etcd.ts';
 import { nodeReady } from './steps/node-ready.ts';
@@ -33,10 +38,10 @@ function canComeUp(draft: Draft): boolean {
 }
 
 /** A saved plan keeps its choice. The endpoint's control plane yields to the first in the file if this run may not touch it. */
-function starterOf({ input: { cluster, reviewedSteps, selected }, barred }: Draft): NodeSpec | undefined {
+function starterOf({ input: { cluster, observation, reviewedSteps, selected }, barred }: Draft): NodeSpec | undefined {
   const planes = controlPlanes(cluster);
   const reviewed = planes.find(({ name }) => reviewedSteps?.has(`bootstrap-etcd/${name}`));
-  const best = etcdStarters(cluster)
+  const best = etcdStarters(cluster, knownIpsIn(observation))
     .slice(0, 1)
     .find(({ name }) => !barred.has(name) && selected?.has(name) !== false);
 
@@ -64,6 +69,7 @@ function planEtcd(draft: Draft): void {
     if (isStuckLearner || hasLeftEtcd(observed)) planRestart(draft, node, observed);
     joinEtcd.add(draft, {
       node: node.name,
+      args: optional('emptyEndpoint', emptyEndpointOf(draft, node)),
       because: etcdText(observed),
       facts: factDigests(draft, observed, ['etcd']),
       waitsFor: plannedStepIds(draft, [
@@ -76,6 +82,16 @@ function planEtcd(draft: Draft): void {
       estimateMs: ESTIMATES_MS.joinEtcd,
     });
   }
+}
+
+/** The control plane at the endpoint, if etcd has started elsewhere and `node` has no other way to find it. */
+function emptyEndpointOf(draft: Draft, node: NodeSpec): string | undefined {
+  const { cluster, observation } = draft.input;
+  const atEndpoint = controlPlaneAtEndpoint(cluster, knownIpsIn(observation));
+  const seen = atEndpoint && nodeIn(observation, atEndpoint.name);
+  if (seen === undefined || isVoter(seen) || draft.inventory.etcd.existenceEvidence === undefined) return undefined;
+
+  return effectiveConfig(configValues(configOf(draft, node.name)) ?? []).discovery ? undefined : seen.node;
 }
 
 /** Removes a stuck learner from etcd, since it would still be a learner after a reboot. */

@@ -1,5 +1,6 @@
 /** Restores etcd from a backup or a survivor. Other folders import only this entry. */
 import type { StepDefinition } from '../core/step/step-kind.ts';
+import { awaitEndpoint } from './steps/await-endpoint.ts';
 import { recoverEtcd } from './steps/recover-etcd.ts';
 import {
   clearRestoredAlarm,
@@ -24,4 +25,5 @@ export const RESTORE_STEPS: readonly StepDefinition[] = [
   revokeOldTokens,
   revokeOldCas,
   awaitRootCa,
+  awaitEndpoint,
 ];

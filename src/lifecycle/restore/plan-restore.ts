@@ -4,13 +4,14 @@
  */
 import { IchorError } from '../../base/errors.ts';
 import { shellWord } from '../../base/shell-word.ts';
+import { knownIpsIn } from '../../observe/facts/known-ips.ts';
 import { etcdAlarms, hasEtcd, hiddenEtcdText, isVoter, mayHideEtcd } from '../../observe/facts/node-state.ts';
 import { unread, valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
 import { hostnameOf } from '../../observe/inventory/binding.ts';
 import { byRule } from '../../reference/rules/rules.ts';
-import { etcdStarters } from '../../spec/etcd-starter.ts';
+import { controlPlaneAtEndpoint, etcdStarters } from '../../spec/etcd-starter.ts';
 import type { Finding } from '../../spec/finding.ts';
-import { wantedIp, type NodeSpec } from '../../spec/model.ts';
+import type { NodeSpec } from '../../spec/model.ts';
 import { kubernetesApi, planArrival } from '../bring-up/index.ts';
 import { planOf } from '../core/plan/finish-plan.ts';
 import type { Plan } from '../core/plan/plan.ts';
@@ -18,6 +19,7 @@ import { requestConsent, draftOf, plannedStepIds, wasPlanned, type Draft, type P
 import { ESTIMATES_MS, rebootMs } from '../core/step/estimates.ts';
 import { addJoin, addRecovery, addReset, askToForget, controlPlanesOf, type ObservedNode } from './restore-etcd.ts';
 import { chooseWipedMember, type MemberChoice } from './wiped-member.ts';
+import { awaitEndpoint } from './steps/await-endpoint.ts';
 import {
   awaitRootCa,
   clearRestoredAlarm,
@@ -107,6 +109,7 @@ export function planRestore(input: PlanInput, backup: RestoreSource): Plan {
   );
   if (canRejoin && backup.hasOldRootCa) addReadyWithNewCa(draft, first, started);
   else if (canRejoin) for (const { node } of started) addReady(draft, node);
+  if (rebooted.length > 0) addEndpointWait(draft, [first, ...joining]);
   rebootWorkers(draft, rebooted);
   draft.findings.push(...all.filter((one) => !includesNode([...started, ...rebooted], one)).map(skippedNodeFinding));
   return planOf(draft);
@@ -115,9 +118,11 @@ export function planRestore(input: PlanInput, backup: RestoreSource): Plan {
 /** The control plane that starts the restored etcd: the chosen member, else the fittest member, else the fittest of the `others`. */
 function firstControlPlane(draft: Draft, { choice }: RestoreSource, others: readonly ObservedNode[]): ObservedNode {
   const [members, chosen] = [runningMembers(draft), wipedMemberOf(draft, choice)?.node];
-  const { cluster, reviewedSteps } = draft.input;
+  const { cluster, observation, reviewedSteps } = draft.input;
   const fittestOf = (machines: readonly ObservedNode[]): readonly ObservedNode[] =>
-    etcdStarters(cluster).flatMap(({ name }) => machines.filter((one) => nameOf(one) === name));
+    etcdStarters(cluster, knownIpsIn(observation)).flatMap(({ name }) =>
+      machines.filter((one) => nameOf(one) === name),
+    );
 
   const candidates = [...members.filter((one) => nameOf(one) === chosen), ...fittestOf(members), ...fittestOf(others)];
   const first = candidates.find((one) => reviewedSteps?.has(`recover-etcd/${nameOf(one)}`)) ?? candidates[0];
@@ -150,7 +155,9 @@ function canMembersLeave(draft: Draft): boolean {
 
 /** True if one of these machines is the cluster endpoint. A node that reboots while the endpoint is down may not find the cluster again. */
 function isEndpointAmong({ input }: Draft, machines: readonly ObservedNode[]): boolean {
-  return machines.some(({ node }) => wantedIp(node) === input.cluster.endpoint.host);
+  const atEndpoint = controlPlaneAtEndpoint(input.cluster, knownIpsIn(input.observation));
+
+  return machines.some(({ node }) => node === atEndpoint);
 }
 
 function nameOf({ node }: ObservedNode): string {
@@ -325,6 +332,21 @@ function addReadyWithNewCa(draft: Draft, first: ObservedNode, started: readonly 
   for (const one of started) if (!includesNode(early, one)) addReady(draft, one.node);
 }
 
+/** A name or a load balancer may lead to any of the restored control planes, so then all of them must serve. */
+function addEndpointWait(draft: Draft, restored: readonly ObservedNode[]): void {
+  const { endpoint, network } = draft.input.cluster;
+  const atEndpoint = restored.filter((one) => isEndpointAmong(draft, [one]));
+  const behind = atEndpoint.length > 0 ? atEndpoint : restored;
+
+  awaitEndpoint.add(draft, {
+    args: { controlPlanes: behind.map(nameOf), ...(endpoint.host === network.vip && { vip: endpoint.host }) },
+    because: 'a worker that reboots finds the cluster only at the endpoint',
+    waitsFor: ['kubernetes-api'],
+    waitingFor: `the endpoint ${endpoint.host} to answer`,
+    estimateMs: ESTIMATES_MS.restart,
+  });
+}
+
 /** Reboots up to `limits.maxUnavailable` workers at a time. */
 function rebootWorkers(draft: Draft, workers: readonly ObservedNode[]): void {
   for (const [index, { node }] of workers.entries()) {
@@ -340,7 +362,7 @@ function rebootWorkers(draft: Draft, workers: readonly ObservedNode[]): void {
         waitingFor: `the kubelet of ${node.name} to restart`,
         estimateMs: ESTIMATES_MS.restart,
       });
-    addReboot(draft, node, ['kubernetes-api', ...plannedStepIds(draft, [`refresh-kubelet/${node.name}`]), ...turn]);
+    addReboot(draft, node, ['await-endpoint', ...plannedStepIds(draft, [`refresh-kubelet/${node.name}`]), ...turn]);
     addReady(draft, node);
   }
 }

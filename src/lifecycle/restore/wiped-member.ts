@@ -4,9 +4,11 @@
  */
 import { isIP } from 'node:net';
 import { readLoad } from '../../kubernetes/drain/load.ts';
+import { knownIpsIn } from '../../observe/facts/known-ips.ts';
 import { hasEtcd } from '../../observe/facts/node-state.ts';
 import { addressesOf } from '../../observe/facts/node-moves.ts';
 import type { NodeObservation } from '../../observe/facts/observation.ts';
+import { controlPlaneAtEndpoint } from '../../spec/etcd-starter.ts';
 import { readAll } from '../../talos-api/resources/kind.ts';
 import { memberKind } from '../../talos-api/resources/members.ts';
 import { readStoredLoad } from '../core/runner/data-without-api.ts';
@@ -57,7 +59,7 @@ async function knowsAll(
  * order, and not empty.
  */
 export function chooseWipedMember(
-  { cluster, confirmed }: Pick<PlanInput, 'cluster' | 'confirmed'>,
+  { cluster, observation, confirmed }: Pick<PlanInput, 'cluster' | 'observation' | 'confirmed'>,
   members: readonly NodeObservation[],
   { losses, isDiscovered }: MemberChoice,
 ): { readonly node: string | undefined; readonly note: string | undefined } {
@@ -65,10 +67,8 @@ export function chooseWipedMember(
     some.map(({ node }) => node).toSorted((one, other) => (losses[one] ?? 0) - (losses[other] ?? 0))[0];
   const { host } = cluster.endpoint;
   // Without discovery, the others find the restored etcd only at the endpoint. A name may lead to a single control plane.
-  const atEndpoint =
-    isIP(host) === 0
-      ? members.slice(0, 1)
-      : members.filter((one) => host !== cluster.network.vip && addressesOf(one)?.includes(host));
+  const holder = controlPlaneAtEndpoint(cluster, knownIpsIn(observation));
+  const atEndpoint = isIP(host) === 0 ? members.slice(0, 1) : members.filter(({ node }) => node === holder?.name);
   const possible = isDiscovered || atEndpoint.length === 0 ? members : atEndpoint;
   const named = members.filter(({ node }) => confirmed?.has(`erase:${node}`) === true);
   const node = leastOf(

@@ -10,7 +10,10 @@ import { hasEtcd, isAbandonedLearner, isVoter } from '../../../observe/facts/nod
 import { defineStep, done, pending, type Judgement } from '../../core/step/step-kind.ts';
 import type { NodeStep } from '../../core/step/step.ts';
 
-export const joinEtcd = defineStep<NodeStep>({
+/** `emptyEndpoint` is a control plane without etcd, at whose address alone the node looks for the members. */
+type JoinStep = NodeStep<{ emptyEndpoint?: string }>;
+
+export const joinEtcd = defineStep<JoinStep>({
   kind: 'join-etcd',
   // Observe all control planes, because etcd admits only one learner at a time.
   scope: 'control-planes',
@@ -22,7 +25,7 @@ export const joinEtcd = defineStep<NodeStep>({
   judge,
 });
 
-function judge(step: NodeStep, observation: Observation): Judgement {
+function judge(step: JoinStep, observation: Observation): Judgement {
   const node = nodeIn(observation, step.node);
   if (node?.reached.kind !== 'secure') return pending(`${step.node} to answer`);
   const etcd = node.facts.etcd;
@@ -41,7 +44,7 @@ function judge(step: NodeStep, observation: Observation): Judgement {
 
 type EtcdOfKind<Kind extends EtcdObservation['kind']> = Extract<EtcdObservation, { readonly kind: Kind }>;
 
-function judgeAbsent(step: NodeStep, etcd: EtcdOfKind<'none'>, observation: Observation): Judgement {
+function judgeAbsent(step: JoinStep, etcd: EtcdOfKind<'none'>, observation: Observation): Judgement {
   if (etcd.hasLeft)
     return { kind: 'replan', why: `its etcd has left the cluster, and starts again only when the node reboots` };
   const left = observation.nodes.find(({ facts }) => {
@@ -56,7 +59,15 @@ function judgeAbsent(step: NodeStep, etcd: EtcdOfKind<'none'>, observation: Obse
       `etcd on ${step.node} to join, after ${learner.hostname || 'the member that is joining'}: etcd accepts one new member at a time`,
     );
   const problem = etcd.problem === undefined ? '' : `: ${etcd.problem}`;
-  return pending(`etcd on ${step.node} to join (service ${etcd.service}${problem})`, quorumHint(observation));
+  const hint = quorumHint(observation) ?? endpointHint(step, observation);
+  return pending(`etcd on ${step.node} to join (service ${etcd.service}${problem})`, hint);
+}
+
+function endpointHint({ args: { emptyEndpoint } }: JoinStep, { nodes }: Observation): string | undefined {
+  const voter = nodes.find(isVoter)?.node;
+  if (emptyEndpoint === undefined || voter === undefined) return undefined;
+
+  return `Without the discovery service, a node looks for etcd only at the endpoint, which is ${emptyEndpoint} and has none. Set \`endpoint\` to the address of ${voter} until all have joined.`;
 }
 
 function quorumHint({ nodes }: Observation): string | undefined {

@@ -7,8 +7,11 @@ import { operatorWorld } from '../../../support/example-world.ts';
 import { createMemoryDatabaseFile } from '../../../support/memory-store.ts';
 
 const NEVER = new AbortController().signal;
-const AT_FIRST = FILE + line('cp-2', 12) + line('cp-3', 13);
+const WITHOUT_DISCOVERY = 'patches: [{ cluster: { discovery: { enabled: false } } }]\n';
+const AT_FIRST = FILE + line('cp-2', 12) + line('cp-3', 13) + WITHOUT_DISCOVERY;
 const AT_LAST = AT_FIRST.replace('//10.0.4.11', '//10.0.4.13');
+const AT_NAME = AT_FIRST.replace('//10.0.4.11', '//api.example.test');
+const AT_VIP = AT_FIRST.replace('//10.0.4.11', '//10.0.4.10').replace('network: {', 'network: { vip: 10.0.4.10,');
 
 function starterIn({ steps }: Plan): string | undefined {
   return steps.find(({ kind }) => kind === 'bootstrap-etcd' || kind === 'recover-etcd')?.node;
@@ -17,7 +20,7 @@ function starterIn({ steps }: Plan): string | undefined {
 test.each([
   ['the first control plane', AT_FIRST, 'cp-1'],
   ['the last control plane', AT_LAST, 'cp-3'],
-  ['a name', AT_FIRST.replace('//10.0.4.11', '//api.example.test'), 'cp-1'],
+  ['a name', AT_NAME, 'cp-1'],
 ])('with %s as the endpoint, a bring-up starts etcd on the expected node', async (_, text, starter) => {
   const world = await operatorWorld({ text });
 
@@ -39,10 +42,34 @@ test('a restore onto blank machines starts etcd at the endpoint', async () => {
   expect(result.outcomes.map(({ step }) => step.id)).toContain('recover-etcd/cp-3');
 });
 
-test('a bring-up that was killed right after its bootstrap of another node gets no second etcd', async () => {
+test.each([
+  ['its address', AT_LAST, 'the API server of cp-3 is ready'],
+  ['a VIP', AT_VIP, 'the API server of cp-. is ready'],
+  ['a name', AT_NAME, 'the API server of cp-1, cp-2, cp-3 is ready'],
+])('a restore that erases cp-1 reboots no worker before the endpoint answers at %s', async (_, text, evidence) => {
+  const world = await operatorWorld(
+    { text: text.replace(WITHOUT_DISCOVERY, '') },
+    { confirmed: ['overwrite:etcd', 'erase:cp-1'] },
+  );
+  expect(await world.apply()).toMatchObject({ exit: 0 });
+  const snapshot = createMemoryDatabaseFile('saved.db');
+  await world.ask('cp-1', (session) => snapshot.save(session.etcdSnapshot({})));
+
+  const result = await world.using((opened) => opened.run(restore({ snapshot }), {}, NEVER));
+
+  expect(result, result.message).toMatchObject({ exit: 0 });
+
+  const answered = world.events.findLast(({ step }) => step === 'await-endpoint');
+  const rebooting = world.events.find(({ kind, step }) => kind === 'step-started' && step === 'reboot-watchers/w-1');
+  expect(answered).toMatchObject({ evidence: expect.stringMatching(evidence) });
+  expect(rebooting?.seq).toBeGreaterThan(answered?.seq ?? Infinity);
+});
+
+/** Ichor up to 0.7.0 bootstrapped the first in the file. */
+async function killedAfterBootstrapOfFirst(text: string) {
   const stop = new AbortController();
   const world = await operatorWorld(
-    { text: AT_LAST },
+    { text },
     {
       latencies: { etcdPull: 600_000 },
       onEvent: ({ kind, step }) => void (kind === 'step-started' && step === 'bootstrap-etcd/cp-3' && stop.abort()),
@@ -50,14 +77,32 @@ test('a bring-up that was killed right after its bootstrap of another node gets 
   );
   await world.apply(stop.signal);
   expect(world.changes().filter((call) => call.includes('Bootstrap'))).toEqual([]);
-  await world.clock.advance(120_000);
 
-  // Ichor up to 0.7.0 chose the first in the file.
+  await world.clock.advance(120_000);
   await world.ask('cp-1', (session) => session.bootstrap({}, {}));
-  const next = await operatorWorld({ text: AT_LAST }, { inside: world });
+
+  return operatorWorld({ text }, { inside: world });
+}
+
+test('a bring-up that was killed right after its bootstrap of another node gets no second etcd', async () => {
+  const next = await killedAfterBootstrapOfFirst(AT_LAST.replace(WITHOUT_DISCOVERY, ''));
   const result = await next.apply();
 
   expect(result, result.message).toMatchObject({ exit: 0 });
   expect(next.changes().filter((call) => call.includes('Bootstrap'))).toEqual(['cp-1 Bootstrap 1']);
   expect(next.births()).toBe(1);
+});
+
+test('without discovery, the run then says why nobody joins, and its advice completes the cluster', async () => {
+  const next = await killedAfterBootstrapOfFirst(AT_LAST);
+  await next.clock.advance(900_000);
+
+  const stuck = await next.apply();
+  expect(JSON.stringify(stuck)).toContain('Set `endpoint` to the address of cp-1 until all have joined');
+
+  const advised = await operatorWorld({ text: AT_FIRST }, { inside: next });
+  const result = await advised.apply();
+
+  expect(result, result.message).toMatchObject({ exit: 0 });
+  expect(advised.births()).toBe(1);
 });
