@@ -1,5 +1,6 @@
 /** The samples that a control plane in a container can show: its network namespace, its files, the kubelet and the control plane. */
 import { SITE } from '../cluster/site.ts';
+import { FILE_SAMPLES } from './file-samples.ts';
 import { document, sample, sysctl, type Sample } from './sample.ts';
 
 const machine = (fields: object): object => ({ machine: fields });
@@ -171,7 +172,7 @@ const HOST = [
   ),
   sample(
     'host entry',
-    /^file \/etc\/hosts/,
+    /^(file|process \w+) \/etc\/hosts/,
     (name) => machine({ network: { extraHostEntries: [{ ip: '10.5.0.200', aliases: [name] }] } }),
     ['nas.lab.test', 'backup.lab.test'],
   ),
@@ -194,12 +195,6 @@ const DOCUMENTS = [
     /harbor\.lab\.test/,
     (insecureSkipVerify) => document('RegistryTLSConfig', { name: 'harbor.lab.test', insecureSkipVerify }),
     [true, false],
-  ),
-  sample(
-    'StaticHostConfig',
-    /^file \/etc\/hosts/,
-    (name) => document('StaticHostConfig', { name: '10.5.0.201', hostnames: [name] }),
-    ['git.lab.test', 'forge.lab.test'],
   ),
   ...[
     sample(
@@ -270,5 +265,6 @@ export const CONTAINER_SAMPLES: readonly Sample[] = [
   ...CONTROL_PLANE,
   ...HOST,
   ...DOCUMENTS,
+  ...FILE_SAMPLES,
   ...NETWORK,
 ];

@@ -6,6 +6,7 @@ import type { Lab } from '../lab/lab.ts';
 import type { Scenario } from '../lab/scenario.ts';
 import { ALONE } from '../lab/vm.ts';
 import { CONTAINER_SAMPLES } from './container-samples.ts';
+import { FILE_SAMPLES } from './file-samples.ts';
 import type { Sample } from './sample.ts';
 import { takeSnapshot, type Snapshot } from './snapshot.ts';
 import { breachesOf, reportOf, unseenSamples, type Comparison } from './verdict.ts';
@@ -20,6 +21,14 @@ export const laws: Scenario = {
   on: { controlPlanes: 1, workers: 0 },
   ...COMMON,
   run: (lab) => testLaws(lab, 'cp-1', CONTAINER_SAMPLES),
+};
+
+export const oldFiles: Scenario = {
+  name: 'old-files',
+  title: `${TITLE}, for files that a program has read before the edit`,
+  on: { controlPlanes: 1, workers: 0 },
+  ...COMMON,
+  run: (lab) => testLaws(lab, 'cp-1', FILE_SAMPLES),
 };
 
 export const singleLaws: Scenario = {
@@ -38,12 +47,21 @@ type State = 'absent' | 'added' | 'changed' | 'removed';
 
 async function testLaws(lab: Lab, node: string, all: readonly Sample[]): Promise<void> {
   const samples = all.filter(({ needs114 }) => needs114 !== true || !lab.file.talos.startsWith('v1.13.'));
-  const [original, comparisons] = [lab.file, [] as Comparison[]];
+  const prerequisites = samples.flatMap(({ prerequisite }) => prerequisite ?? []);
+  if (prerequisites.length > 0) {
+    lab.edit((file) => addPatches(file, node, prerequisites));
+    await apply(lab, node);
+  }
+
+  const original = lab.file;
+  const comparisons: Comparison[] = [];
+  const snapshot = (): Promise<Snapshot> => takeSnapshot(lab, node, samples);
+  const afterReboot = (): Promise<Snapshot> => reboot(lab, node).then(snapshot);
   let announced: readonly string[] = [];
   const edit = async (state: State, chosen = samples): Promise<Snapshot> => {
     lab.edit((file) => addPatches(file, node, patchesOf(chosen, state)), original);
     announced = await apply(lab, node);
-    return takeSnapshot(lab, node);
+    return snapshot();
   };
   const compare = (law: Comparison['law'], what: Comparison['edit'], before: Snapshot, after: Snapshot): Snapshot => {
     comparisons.push({ law, edit: what, before, after, announced });
@@ -51,15 +69,15 @@ async function testLaws(lab: Lab, node: string, all: readonly Sample[]): Promise
     return after;
   };
 
-  const fresh = await takeSnapshot(lab, node);
+  const fresh = await snapshot();
   const removable = samples.filter(({ isKept }) => isKept !== true);
   await edit('added', removable);
   compare('revert', 'added', fresh, await edit('absent'));
-  const added = compare('reboot', 'added', await edit('added'), await afterReboot(lab, node));
+  const added = compare('reboot', 'added', await edit('added'), await afterReboot());
   await edit('changed');
   compare('revert', 'changed', added, await edit('added'));
-  compare('reboot', 'changed', await edit('changed'), await afterReboot(lab, node));
-  compare('reboot', 'removed', await edit('removed'), await afterReboot(lab, node));
+  compare('reboot', 'changed', await edit('changed'), await afterReboot());
+  compare('reboot', 'removed', await edit('removed'), await afterReboot());
 
   const breaches = comparisons.flatMap((one) => breachesOf(one, samples));
   lab.log(reportOf(breaches, samples));
@@ -88,7 +106,7 @@ async function apply(lab: Lab, node: string): Promise<readonly string[]> {
 }
 
 /** Ichor has no part in the reboot. */
-async function afterReboot(lab: Lab, name: string): Promise<Snapshot> {
+async function reboot(lab: Lab, name: string): Promise<void> {
   const { witness } = lab;
   const bootId = async (): Promise<unknown> =>
     at(await witness.get(`/api/v1/nodes/${name}`), 'status', 'nodeInfo', 'bootID');
@@ -107,5 +125,4 @@ async function afterReboot(lab: Lab, name: string): Promise<Snapshot> {
       Date.parse(String(at(pod, 'status', 'containerStatuses', 0, 'state', 'running', 'startedAt')));
     expect(live.filter((pod) => !isReady(pod) || !(startOf(pod) > since))).toEqual([]);
   }, 12 * 60_000);
-  return takeSnapshot(lab, name);
 }

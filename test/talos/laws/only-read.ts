@@ -8,7 +8,7 @@ export const ONLY_READ: readonly string[] = `
   KubeClusterConfig KubeClusterConfig.endpoint KubeCredentialProviderConfig KubePrismConfig KubeServiceAccountConfig.accepted
   KubeServiceAccountConfig.issuer.issuerURL KubeSpanConfig KubeSpanEndpointsConfig KubeStaticPodConfig KubeTalosAPIAccessConfig
   Layer2VIPConfig LinkAliasConfig NetworkDefaultActionConfig OOMConfig PCIDriverRebindConfig RoutingRuleConfig SideroLinkConfig
-  TCPProbeConfig TrustedRootsConfig UdevRulesConfig VRFConfig VethConfig WatchdogTimerConfig WireguardConfig ZswapConfig
+  TCPProbeConfig UdevRulesConfig VRFConfig VethConfig WatchdogTimerConfig WireguardConfig ZswapConfig
   cluster.acceptedCAs cluster.adminKubeconfig cluster.allowSchedulingOnControlPlanes cluster.allowSchedulingOnMasters
   cluster.apiServer cluster.clusterName cluster.controlPlane cluster.controllerManager cluster.discovery
   cluster.externalCloudProvider cluster.scheduler debug machine.acceptedCAs machine.baseRuntimeSpecOverrides machine.controlPlane

@@ -1,4 +1,5 @@
 /** A setting as public repositories have it, in two versions. */
+import type { Lab } from '../lab/lab.ts';
 
 export interface Sample {
   readonly name: string;
@@ -15,6 +16,10 @@ export interface Sample {
   readonly needs114?: true;
   /** Its removal needs a reboot, so it goes back to `added` where the other samples are removed. */
   readonly isKept?: true;
+  /** A patch that `use` needs, and that the node has throughout. */
+  readonly prerequisite?: object;
+  /** Makes a program read the setting, and says what came of it. Each snapshot does so, and thus the program has read it before each edit. */
+  readonly use?: (lab: Lab, node: string) => Promise<string>;
 }
 
 /** `patch` makes both versions. */

@@ -6,6 +6,7 @@ import { expect } from 'vitest';
 import { VM } from '../cluster/site.ts';
 import { at, listAt } from '../lab/facts.ts';
 import type { Lab } from '../lab/lab.ts';
+import type { Sample } from './sample.ts';
 
 /** One value for each key, such as `LinkStatuses/eth0.mtu`, `/proc/sys/vm/swappiness` or `process kubelet --v`. */
 export type Snapshot = Readonly<Record<string, string>>;
@@ -18,10 +19,10 @@ const RESOURCES =
   );
 const FOLDERS = ['/etc', '/system/config', '/system/resolved', '/var/lib/kubelet/seccomp', '/usr/lib/udev/rules.d'];
 const PROGRAMS = /\/(kubelet|etcd|kube-(?:apiserver|controller-manager|scheduler|proxy)|coredns)(?:[-.][\w.]+)? (-.*)$/;
-/** The files that a program gets when it starts. */
-const MOUNTED: Readonly<Record<string, string>> = { kubelet: '/etc/nfsmount.conf', coredns: '/etc/resolv.conf' };
+/** The services that run in containers, and so keep the files of /etc that were mounted at their start. */
+const SERVICES: ReadonlySet<string> = new Set(['kubelet', 'etcd']);
 
-export async function takeSnapshot(lab: Lab, node: string): Promise<Snapshot> {
+export async function takeSnapshot(lab: Lab, node: string, samples: readonly Sample[]): Promise<Snapshot> {
   const talosctl = (...args: readonly string[]): Promise<string> =>
     lab.real.output(
       'timeout',
@@ -42,7 +43,14 @@ export async function takeSnapshot(lab: Lab, node: string): Promise<Snapshot> {
     processes(talosctl),
     kernelValues(lab, node),
   ]);
-  return Object.fromEntries([...objects, ...parts.flat()]);
+  return Object.fromEntries([...objects, ...parts.flat(), ...(await uses(lab, node, samples))]);
+}
+
+async function uses(lab: Lab, node: string, samples: readonly Sample[]): Promise<Entries> {
+  const entries: Entries[number][] = [];
+  for (const { name, use } of samples) if (use !== undefined) entries.push([`use ${name}`, await use(lab, node)]);
+
+  return entries;
 }
 
 type Talosctl = (...args: readonly string[]) => Promise<string>;
@@ -92,13 +100,45 @@ async function processes(talosctl: Talosctl): Promise<Entries> {
     const [, program = '', args] = PROGRAMS.exec(line.trim()) ?? [];
     if (args === undefined) continue;
     entries.push(...argumentsOf(`process ${program}`, args.split(/ (?=--)/)));
-    const [path, pid] = [MOUNTED[program], line.split(/ +/)[1]];
-    if (path === undefined) continue;
-    const text = await talosctl('read', `/proc/${pid}/root${path}`).catch(unlessMissing);
-    for (const [key, value] of contentOf(`process ${program} ${path}`, text))
+
+    for (const [key, value] of await mountedFiles(talosctl, program, line.split(/ +/)[1] ?? ''))
       seen.set(key, (seen.get(key) ?? new Set<string>()).add(value));
   }
   return [...entries, ...[...seen].map(([key, texts]) => [key, [...texts].sort().join(' | ')] as const)];
+}
+
+/** The files of /etc as a process sees them. A mounted folder has the host's files, and is left out. */
+async function mountedFiles(talosctl: Talosctl, program: string, pid: string): Promise<Entries> {
+  const entries: Entries[] = [];
+
+  for (const path of await mountsOf(talosctl, program, pid)) {
+    const text = await talosctl('read', `/proc/${pid}/root${path}`).catch(unlessMissing);
+    const compared = path === '/etc/hosts' ? await outdatedHostEntries(talosctl, text) : text;
+    entries.push(contentOf(`process ${program} ${path}`, compared));
+  }
+
+  return entries.flat();
+}
+
+async function mountsOf(talosctl: Talosctl, program: string, pid: string): Promise<readonly string[]> {
+  // A pod's other files of /etc are the pod's own.
+  if (program === 'coredns') return ['/etc/resolv.conf'];
+  if (!SERVICES.has(program)) return [];
+
+  const mounts = (await talosctl('read', `/proc/${pid}/mountinfo`).catch(unlessMissing)).split('\n');
+  const paths = mounts.map((line) => line.split(' ')[4] ?? '').filter((path) => path.startsWith('/etc/'));
+
+  return program === 'kubelet' ? [...new Set([...paths, '/etc/nfsmount.conf'])] : paths;
+}
+
+/** A service finds a name that its copy lacks through host DNS, so only the entries that the host has dropped count. */
+async function outdatedHostEntries(talosctl: Talosctl, copy: string): Promise<string> {
+  const entriesOf = (text: string): readonly string[] => text.split('\n').map((line) => line.split(/\s+/).join(' '));
+  const ofHost = entriesOf(await talosctl('read', '/etc/hosts'));
+
+  return entriesOf(copy)
+    .filter((entry) => !ofHost.includes(entry))
+    .join('\n');
 }
 
 async function kubernetes({ witness }: Lab, name: string): Promise<Entries> {
@@ -171,6 +211,6 @@ function contentOf(key: string, text: string): Entries {
 }
 
 function unlessMissing(reason: unknown): string {
-  if (/no such file/.test(String(reason))) return '';
+  if (/no such file|must be a regular file/.test(String(reason))) return '';
   throw reason;
 }
