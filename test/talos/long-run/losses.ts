@@ -1,9 +1,11 @@
 /** The moves in which machines lose their power or their disks. */
 import { expect } from 'vitest';
+import { SITE } from '../cluster/site.ts';
 import { KUBERNETES_VERSIONS } from '../cluster/versions.ts';
 import { deleteNode } from '../lab/advice.ts';
 import { at, configMap, configMapPath, expectHealthy, nodeObject } from '../lab/facts.ts';
 import type { Lab } from '../lab/lab.ts';
+import { bringUpAndRestoreAtLast, changeRoleAndBack } from '../scenarios/identities.ts';
 import { backUp, editNode, killAndRepeat, patchNode, type Move } from './move.ts';
 import { dirname, join } from 'node:path';
 import { readdirSync, rmSync } from 'node:fs';
@@ -51,6 +53,7 @@ export const LOSSES: Readonly<Record<string, Move>> = {
     await lab.ichor(`reset ${node} --yes --confirm erase:${node}`);
     await lab.ichor(APPLY);
   },
+  'a control plane returns as a worker, and as a control plane again': changeRoleAndBack,
   async 'a Node is deleted by hand'(lab, node) {
     lab.application.allow('outage');
     const cure = await deleteNode(lab, node);
@@ -84,9 +87,16 @@ export const LAST: Readonly<Record<string, Move>> = {
     await lab.ichor(`rebuild --keep w-1 --yes --confirm destroy:${lab.file['name']},${erasing(lab)}`);
     expect(at(await lab.witness.get(path), 'data', 'key')).toBe('a2VwdA==');
   },
+  async 'destroy, a new cluster whose endpoint is its last control plane, and its restore onto blank machines'(lab) {
+    await destroy(lab);
+    await bringUpAndRestoreAtLast(lab);
+  },
   async 'destroy, and a new cluster of one node'(lab) {
-    await lab.ichor(`destroy --yes --confirm destroy:${lab.file['name']}/system-disks`);
-    lab.edit((file) => (file.nodes = { 'cp-1': file.nodes['cp-1'] ?? {} }));
+    await destroy(lab);
+    lab.edit((file) => {
+      file['endpoint'] = `https://${SITE.vip}:6443`;
+      file.nodes = { 'cp-1': file.nodes['cp-1'] ?? {} };
+    });
     await lab.ichor(APPLY);
     await lab.renewCredentials();
   },
@@ -99,6 +109,10 @@ export const LAST: Readonly<Record<string, Move>> = {
     await lab.ichor(`rotate secrets-key --drop-old ${consents},forget:key2`);
   },
 };
+
+async function destroy(lab: Lab): Promise<void> {
+  await lab.ichor(`destroy --yes --confirm destroy:${lab.file['name']}/system-disks`);
+}
 
 function erasing({ controlPlanes }: Lab): string {
   return controlPlanes.map((node) => `erase:${node}`).join(',');

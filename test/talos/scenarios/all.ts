@@ -76,7 +76,8 @@ import { singleBond } from './vm-bond.ts';
 import { longRun } from '../long-run/long-run.ts';
 import { limitedAccess } from './access.ts';
 import { firstMonth } from '../first-month/first-month.ts';
-import { laws, singleLaws } from '../laws/laws.ts';
+import { otherRole, restoreAtEndpoint, sharedAddress } from './identities.ts';
+import { laws, oldFiles, singleLaws } from '../laws/laws.ts';
 import { argoCd } from '../argocd/argocd.ts';
 import { moreRevertsOfThree, revertsAlone, revertsOfThree } from './reverts.ts';
 
@@ -99,6 +100,8 @@ export const SCENARIOS: readonly Scenario[] = [
   firewallTrial,
   wrongClusterDns,
   removeControlPlane,
+  sharedAddress,
+  otherRole,
 
   badMirror,
   firstApiServerArgument,
@@ -145,7 +148,9 @@ export const SCENARIOS: readonly Scenario[] = [
   moveHouseAlone,
 
   deadNode,
+  restoreAtEndpoint,
 
+  oldFiles,
   laws,
   readBacks,
   killedBringUp,
