@@ -217,8 +217,9 @@ function traceOf(
   let before: PlainValue | undefined;
   for (const { layer, documents, placeOf } of snapshots) {
     const found = valueAt(documents.find((candidate) => matchesDocumentName(candidate, document))?.value, path);
-    // Talos may write or omit an empty field, so treat both as unset.
-    const value = isEmpty(found) ? undefined : found;
+    // Talos may write or omit an empty field, so treat both as unset. A label needs no value.
+    const isLabel = OWN_KEYS[path.at(-2) ?? ''] === 'labels';
+    const value = isEmpty(found) && !isLabel ? undefined : found;
     if (!isSame(before, value)) trace.push({ layer: withSourcePosition(layer, placeOf?.(document, path)), value });
     before = value;
   }
