@@ -66,7 +66,12 @@ export function evidenceWith(...changes: readonly Change[]): Draft {
     vip: '10.0.4.100',
     nodes: Object.entries(ADDRESSES).map(([name, ip]) => healthyNode(name, ip)),
     kubernetes: {
-      nodes: Object.keys(ADDRESSES).map((name) => ({ name, allocatable: {}, kubeletVersion: 'v1.36.3' })),
+      nodes: Object.keys(ADDRESSES).map((name) => ({
+        name,
+        allocatable: {},
+        conditions: [],
+        kubeletVersion: 'v1.36.3',
+      })),
       pods: [],
       events: [],
       pendingCertificates: [],

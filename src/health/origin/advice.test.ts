@@ -210,6 +210,15 @@ test.each<[string, string, Change, RegExp]>([
   ],
   ["a control plane's closed API", 'talos-api-closed', port('refused', 'cp-3'), /^(?!.*worker).*console/],
   ["a worker's closed API", 'talos-api-closed', port('refused'), /port 50001/],
+  [
+    'the closed API of a worker whose Node is Ready',
+    'talos-api-closed',
+    all(
+      port('refused'),
+      kube({ nodes: [{ name: 'w-1', allocatable: {}, conditions: [{ type: 'Ready', status: 'True' }] }] }),
+    ),
+    /^(?!.*ISO).*port 50001.*clock/,
+  ],
   ['in no config', 'forwarding-off', off, /^No config sets it/],
   [
     'an earlier address of the node',

@@ -1,5 +1,6 @@
 import { describePort } from '../../../observe/facts/port-state.ts';
-import type { Evidence } from '../../evidence.ts';
+import { isTrue } from '../../../kubernetes/port.ts';
+import type { Evidence, NodeEvidence } from '../../evidence.ts';
 import type { Rule } from '../../rule.ts';
 import { namesOf, onAnyNode, controlPlaneEvidence } from '../../search.ts';
 import { asUnreachable } from '../unreachable.ts';
@@ -7,9 +8,17 @@ import { asUnreachable } from '../unreachable.ts';
 const WAIT = 'Wait for the machine to boot. If its USB drive or ISO is still attached, remove it and reboot.';
 const REMEDY = `${WAIT} A worker must reach port 50001 of a control plane. If that port is reachable, read the node's console.`;
 
+const WITHOUT_CERTIFICATE =
+  "The Node is Ready, so the machine has booted. It must reach port 50001 of a control plane. If that port is reachable, check the node's clock on its console.";
+
 /** Nodes with this fault share one remedy, so it mentions workers if any of them is unreachable. */
-function remedyFor({ nodes }: Evidence): string {
-  return nodes.some(({ isControlPlane, reached }) => !isControlPlane && reached.kind === 'unreachable')
+function remedyFor({ nodes, kubernetes }: Evidence): string {
+  const silent = nodes.filter(({ reached }) => reached.kind === 'unreachable');
+  const isReadyWorker = ({ name, isControlPlane }: NodeEvidence): boolean =>
+    !isControlPlane && kubernetes?.nodes.some((one) => one.name === name && isTrue(one.conditions, 'Ready')) === true;
+  if (silent.every(isReadyWorker)) return WITHOUT_CERTIFICATE;
+
+  return silent.some(({ isControlPlane }) => !isControlPlane)
     ? REMEDY
     : `${WAIT} If the port stays closed, check the node's power and console: another host may answer at its address.`;
 }
