@@ -98,8 +98,10 @@ export async function bringUpAndRestoreAtLast(lab: Lab): Promise<void> {
   const indexOf = (kind: string, step: string): number =>
     events.findIndex((event) => event.kind === kind && event.step?.startsWith(step));
   expect(indexOf('step-done', `recover-etcd/${last}`)).toBeGreaterThan(0);
-  expect(indexOf('step-done', 'await-endpoint')).toBeGreaterThan(0);
-  expect(indexOf('step-started', 'reboot-watchers/w-')).toBeGreaterThan(indexOf('step-done', 'await-endpoint'));
+
+  const answered = events.findLastIndex(({ step }) => step === 'await-endpoint');
+  expect(events[answered]).toMatchObject({ evidence: `the API server of ${last} is ready` });
+  expect(indexOf('step-started', 'reboot-watchers/w-')).toBeGreaterThan(answered);
 
   expect(await lab.witness.get(configMapPath('in-backup'))).toBeDefined();
   expect(await lab.witness.get(configMapPath('after-backup'))).toBeUndefined();
