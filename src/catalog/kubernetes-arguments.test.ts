@@ -25,3 +25,11 @@ test.each([
 ] as const)('the argument of the %s %s is judged for Kubernetes %s', (component, argument, kubernetes, why) => {
   expect(argumentProblem(component, argument, kubernetes)?.why).toBe(why);
 });
+
+test.each([
+  ['apiServer', 'v1.13.9', undefined],
+  ['apiServer', 'v1.14.1', 'Talos 1.14 and later manage it and reject overrides'],
+  ['scheduler', 'v1.14.1', undefined],
+] as const)('`tls-min-version` of the %s is judged for Talos %s', (component, talos, why) => {
+  expect(argumentProblem(component, 'tls-min-version', 'v1.34.3', talos)?.why).toBe(why);
+});

@@ -47,6 +47,11 @@ const RESERVED_BY_TALOS: Readonly<Record<KubernetesComponent, readonly string[]>
   scheduler: ['kubeconfig', 'authentication-kubeconfig', 'authorization-kubeconfig', 'config'],
 };
 
+/** Talos 1.14 reserves these as well (`control_plane_final.go`). */
+const RESERVED_FROM_1_14: Readonly<Partial<Record<KubernetesComponent, readonly string[]>>> = {
+  apiServer: ['tls-min-version'],
+};
+
 /** Keyed by the Kubernetes minor that removed the arguments. */
 export const REMOVED_ARGUMENTS: Readonly<Record<KubernetesComponent, Readonly<Record<string, readonly string[]>>>> = {
   kubelet: {
@@ -123,10 +128,14 @@ export function argumentProblem(
   component: KubernetesComponent,
   argument: string,
   kubernetes: string,
+  talos?: string,
 ): ArgumentProblem | undefined {
   const certain = (why: string): ArgumentProblem => ({ why, isCertain: true });
   if (argument.startsWith('-')) return certain('write the name without dashes: Talos adds them');
   if (RESERVED_BY_TALOS[component].includes(argument)) return certain('Talos manages it and rejects overrides');
+  if (talos !== undefined && isAtLeastMinor(talos, '1.14') && RESERVED_FROM_1_14[component]?.includes(argument))
+    return certain('Talos 1.14 and later manage it and reject overrides');
+
   // The components read an underscore as a dash.
   const name = argument.replaceAll('_', '-');
   const gone = Object.entries(REMOVED_ARGUMENTS[component]).find(([, names]) => names.includes(name));

@@ -152,7 +152,7 @@ function problemsOf(
 ): readonly ComponentProblem[] {
   const { args, config } = part;
   const argumentProblems = Object.keys(args).flatMap((argument) => {
-    const problem = argumentProblem(component, argument, kubernetes);
+    const problem = argumentProblem(component, argument, kubernetes, talos);
     if (problem === undefined) return [];
     return [{ argument, message: `the argument \`${argument}\`: ${problem.why}`, isCertain: problem.isCertain }];
   });
