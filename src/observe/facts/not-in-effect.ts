@@ -4,6 +4,7 @@
  */
 import { fieldsOf, listField } from '../../base/record.ts';
 import { configValues } from '../../talos/config-values.ts';
+import { effectiveConfig } from '../../talos/effective/effective-config.ts';
 import { KERNEL_VALUE_FORMS, kernelValues } from '../../talos/effective/kernel-values.ts';
 import type { CallOptions, ServiceInfo, TalosNodeSession } from '../../talos-api/port.ts';
 import { readAll } from '../../talos-api/resources/kind.ts';
@@ -12,6 +13,7 @@ import { readActiveMachineConfig } from '../../talos-api/resources/machine-confi
 import type { FactReaders, FactSource } from './fact-reader.ts';
 import { read, unread, valueOf, type NodeObservation } from './observation.ts';
 import { serviceStartTime } from '../symptoms/service-start.ts';
+import { unappliedArguments } from './pod-arguments.ts';
 import { KUBELET_SPEC, readStaticPods, STATIC_PODS, whyPodLags } from './static-pods.ts';
 import { type Shown, showValue } from '../../talos/settings/shown.ts';
 import { isKubeletStuck } from './stuck-kubelet.ts';
@@ -186,9 +188,19 @@ async function laggingStaticPods(
   source: FactSource,
   services: readonly ServiceInfo[],
 ): Promise<readonly LaggingComponent[]> {
+  const pods = await readStaticPods(source);
+  if (pods.length === 0) return [];
+
+  const config = effectiveConfig(configValues(await configText(source.session, source.options)) ?? []);
   const lagging: LaggingComponent[] = [];
 
-  for (const pod of await readStaticPods(source)) {
+  for (const pod of pods) {
+    const unapplied = unappliedArguments(pod, config);
+    if (unapplied.length > 0) {
+      lagging.push({ part: pod.name, why: `Talos has not applied ${unapplied.join(', ')}`, isRefused: true });
+      continue;
+    }
+
     const why = whyPodLags(pod);
     if (why === undefined) continue;
 
