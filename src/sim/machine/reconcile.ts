@@ -326,7 +326,7 @@ export function nodeRegistered(turn: Turn): void {
     kubernetes: registerNode(others, {
       ...live,
       name,
-      uid: seededUuid(turn.world.seed, former === undefined ? `${turn.name}/node` : `${turn.name}/node/${name}`),
+      uid: seededUuid(turn.world.seed, `${turn.name}/node/${name}/${turn.now}`),
       isControlPlane: config.facts.role === 'controlplane',
       kernel: '6.18.33-talos',
       labels: {
