@@ -53,11 +53,10 @@ export const BREAKING_EDITS = {
     ...argument('apiServer', 'disable-admission-plugins', 'PodSecurityPolicy'),
     cause: /plugin .*PodSecurityPolicy.* is unknown/,
   },
-  tlsVersion: {
+  auditFormat: {
     breaks: 'kube-apiserver',
-    ...argument('apiServer', 'tls-min-version', 'TLS1.3'),
-    mark: 'TLS1.3',
-    cause: /unknown tls version/,
+    ...argument('apiServer', 'audit-log-format', 'text'),
+    cause: /invalid audit log format/,
   },
   controller: {
     breaks: 'kube-controller-manager',

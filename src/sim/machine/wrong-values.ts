@@ -14,8 +14,8 @@ export function wrongValue(facts: ConfigFacts, component: Component | 'kubelet')
   if (component === 'kubelet') return wrongKubeletValue(facts);
 
   const { extraArgs } = facts.components[component];
-  const tls = extraArgs['tls-min-version'] ?? 'VersionTLS12';
-  if (!/^VersionTLS1[0-3]$/.test(tls)) return `unknown tls version "${tls}"`;
+  const format = extraArgs['audit-log-format'] ?? 'json';
+  if (format !== 'json' && format !== 'legacy') return `invalid audit log format ${format}`;
 
   if (extraArgs['disable-admission-plugins']?.split(',').includes(UNKNOWN_PLUGIN))
     return `disable-admission-plugins plugin "${UNKNOWN_PLUGIN}" is unknown`;

@@ -26,7 +26,7 @@ export const revertsOfThree = revertScenario('revert-three', 3, [
 
 export const moreRevertsOfThree = revertScenario('revert-three-more', 3, [
   [BREAKING_EDITS.dnsAddress, 'watch'],
-  [BREAKING_EDITS.tlsVersion, 'apply'],
+  [BREAKING_EDITS.auditFormat, 'apply'],
   [BREAKING_EDITS.messageSize, 'watch'],
 ]);
 

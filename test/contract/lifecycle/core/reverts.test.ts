@@ -16,7 +16,7 @@ const FILES = { pair: PAIR, three: `${PAIR}${line('cp-2', 12)}${line('cp-3', 13)
 const SAVED = { pair: once(() => broughtUp(FILES.pair)), three: once(() => broughtUp(FILES.three)) };
 const REBOOTS = { confirmed: ['reboot:cp-1', 'reboot:cp-2', 'reboot:cp-3', 'reboot:w-1'] };
 const EDITS: readonly (readonly [string, BreakingEdit])[] = Object.entries(BREAKING_EDITS);
-const { reservation, dnsAddress, tlsVersion } = BREAKING_EDITS;
+const { reservation, dnsAddress, auditFormat } = BREAKING_EDITS;
 
 function withPatches(text: string, ...patches: readonly object[]): string {
   return `${text}patches: ${JSON.stringify(patches)}\n`;
@@ -86,12 +86,14 @@ test.each(EDITS.filter(([, { breaks }]) => breaks !== 'DNS'))(
 );
 
 test('the log of the crash is reported before the revert replaces its pod', async () => {
-  const world = await edited(withPatches(`${PAIR}${KEY}`, tlsVersion.patch), {}, SAVED.pair);
+  const world = await edited(withPatches(`${PAIR}${KEY}`, auditFormat.patch), {}, SAVED.pair);
 
   await world.apply();
 
   const [first] = world.events.filter(({ step }) => step?.startsWith('revert/'));
-  expect(first).toMatchObject({ message: expect.stringMatching(/^the log of kube-apiserver ended with:\n.*tls/) });
+  expect(first).toMatchObject({
+    message: expect.stringMatching(/^the log of kube-apiserver ended with:\n.*audit log format/),
+  });
 });
 
 test("a node's own failure takes back only that node, and the end names those that keep the change", async () => {
