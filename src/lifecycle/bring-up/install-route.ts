@@ -2,6 +2,7 @@
 import { INSTALLS_ANY_TALOS } from '../../catalog/boot.ts';
 import { compareVersions, isAtLeastMinor, minorOf } from '../../catalog/version.ts';
 import {
+  earlierReleases,
   isBeyondTables,
   isNewerThanCatalogue,
   NEWEST,
@@ -19,6 +20,7 @@ import { validateConfig } from '../../talos/validate/validate.ts';
 import { installsToDisk } from '../volumes/index.ts';
 import { installerConfigs } from './installer-configs.ts';
 import { configFor } from './older-install.ts';
+import { whyLinksAreLost } from './stored-links.ts';
 
 export type InstallRoute =
   /** `install-first` sends the config to the installed Talos, and `old-form` sends it in the form of the medium. */
@@ -52,13 +54,24 @@ export function routeFrom(medium: string, { node, wanted, kubernetes = node.kube
   return { kind: hasForm ? 'old-form' : 'direct' };
 }
 
+/** The oldest minor of Talos that installs the node, as every later one does. */
+export function oldestMedium(arrival: Arrival): string {
+  const earlier = earlierReleases(arrival.node.talos);
+  const firstUseless = earlier.findIndex((medium) => routeFrom(medium, arrival).kind === 'none');
+  const useful = firstUseless === -1 ? earlier : earlier.slice(0, firstUseless);
+
+  return minorOf(useful.at(-1) ?? arrival.node.talos);
+}
+
 function whyNotInstalledFirst(medium: string, { platform }: NodeSpec, config: string): string | undefined {
   const { active } = installerConfigs(config, medium, '/dev/sda');
   const [error] = validateConfig(active, { talos: medium, mode: validationModeFor(platform) }).errors;
   // A later patch release may know what the tables lack, and a dry run asks it before the install.
   const unknown =
     isAtLeastMinor(medium, NEWEST.minor) && isBeyondTables(medium) ? undefined : unknownSetting(active, medium);
-  return unknown ?? (error && `it refuses a setting that the install needs: ${error.message}`);
+  return (
+    unknown ?? (error && `it refuses a setting that the install needs: ${error.message}`) ?? whyLinksAreLost(config)
+  );
 }
 
 function unknownSetting(config: string, talos: string): string | undefined {

@@ -34,7 +34,34 @@ test('the login of a registry serves the pull, and is not stored', () => {
   expect([active.includes('hidden'), stored.includes('hidden')]).toEqual([true, false]);
 });
 
+const interfaces = (devices: string): string => `  network: { interfaces: [${devices}] }\n`;
+
+test('interfaces are stored as link documents, with DHCP on the other cards, and without a VIP or a key', () => {
+  const cards = ['eth0', 'eth1'].map((name, index) => {
+    const mac = `00:23:24:00:00:0${index}`;
+    return { name, altNames: [], hardwareAddress: mac, permanentAddress: mac, busPath: '', driver: 'igb', pciId: '' };
+  });
+  const storage = '{ deviceSelector: { hardwareAddr: "*:01" }, addresses: [10.9.0.2/24], vip: { ip: 10.9.0.1 } }';
+  const tunnel = '{ interface: wg0, addresses: [10.8.0.2/24], wireguard: { privateKey: hidden } }';
+
+  const { stored } = installerConfigs(BASE + interfaces(`${storage}, ${tunnel}`), 'v1.13.9', '/dev/sda', cards);
+
+  expect(configValues(stored)).toMatchObject([
+    { kind: 'LinkAliasConfig', name: 'card0', selector: { match: 'mac(link.permanent_addr) == "00:23:24:00:00:00"' } },
+    { kind: 'LinkAliasConfig', name: 'card1' },
+    { kind: 'LinkConfig', name: 'card1', addresses: [{ address: '10.9.0.2/24' }] },
+    { kind: 'LinkConfig', name: 'card0' },
+    { kind: 'DHCPv4Config', name: 'card0' },
+  ]);
+});
+
 test.each([
+  ['a bridge with DHCP', interfaces('{ interface: br0, bridge: { interfaces: [eth0] }, dhcp: true }'), 'install-first'],
+  [
+    'a bridge with an address',
+    interfaces('{ interface: br0, bridge: { interfaces: [eth0] }, addresses: [10.0.4.2/24] }'),
+    'none',
+  ],
   ['a later key of the network', document('ResolverConfig', 'hostDNS: { enabled: true }'), 'install-first'],
   ['encryption', state('keys: [{ slot: 0, nodeID: {} }]'), 'install-first'],
   ['a later key of the encryption', state('keys: [{ slot: 0, nodeID: {} }], later: true'), 'none'],

@@ -7,6 +7,7 @@ import { decodeDocuments } from '../../talos/documents/decode.ts';
 import { documentTable } from '../../talos/documents/tables.ts';
 import { mapAt } from '../../talos/effective/accessors.ts';
 import { installerIn } from './secure-boot.ts';
+import { storedLinks, type Card } from './stored-links.ts';
 
 interface InstallerConfigs {
   /** Brings the installed Talos into maintenance mode, whose API is open to all. It has no secrets. */
@@ -31,7 +32,12 @@ const NO_EPHEMERAL = talosDocument('VolumeConfig', {
 });
 
 /** `config` is the node's real config, and `disk` the device that it selects. The result may be invalid for `medium`. */
-export function installerConfigs(config: string, medium: string, disk: string): InstallerConfigs {
+export function installerConfigs(
+  config: string,
+  medium: string,
+  disk: string,
+  cards: readonly Card[] = [],
+): InstallerConfigs {
   const documents = (configValues(config) ?? []).map(fieldsOf);
   const ofKinds = (wanted: readonly string[]): readonly Fields[] =>
     documents.filter((one) => wanted.includes(textField(one, 'kind') ?? ''));
@@ -39,6 +45,7 @@ export function installerConfigs(config: string, medium: string, disk: string): 
   const known = (wanted: readonly string[]): readonly Fields[] =>
     ofKinds(wanted).flatMap((one) => knownPart(one, medium));
   const reachable = [...known(NETWORK), ...ofKinds(FIREWALL)];
+  const stored = [...storedLinks(documents, cards, medium), ...reachable];
   const { encryption } = named('VolumeConfig/STATE');
   const install = {
     grubUseUKICmdline: true,
@@ -47,9 +54,7 @@ export function installerConfigs(config: string, medium: string, disk: string): 
   };
   return {
     // Talos refuses an empty config.
-    stored: textOf(
-      reachable.length > 0 ? reachable : [talosDocument('NetworkDefaultActionConfig', { ingress: 'accept' })],
-    ),
+    stored: textOf(stored.length > 0 ? stored : [talosDocument('NetworkDefaultActionConfig', { ingress: 'accept' })]),
     active: textOf([
       workerWithoutCluster(mapAt(named('v1alpha1'), 'machine'), install, disk),
       ...reachable,

@@ -23,6 +23,8 @@ import { withoutDefaults } from '../../../observe/machine-config/new-defaults.ts
 import { withRebuildMark, type RebuildScope } from '../../../observe/machine-config/rebuild-mark.ts';
 import { isTalosError } from '../../../talos-api/errors.ts';
 import type { ApplyRequest } from '../../../talos-api/port-node.ts';
+import { readAll } from '../../../talos-api/resources/kind.ts';
+import { linkKind } from '../../../talos-api/resources/links.ts';
 import { confirmText, type ConsentToken } from '../../core/consent/consent.ts';
 import { changeNode, openNode, renderedConfig, specOf, type OpenNode } from '../../core/step/change-node.ts';
 import type { Outcome } from '../../core/step/outcome.ts';
@@ -36,6 +38,7 @@ import { routeFrom } from '../install-route.ts';
 import { installerConfigs } from '../installer-configs.ts';
 import { diskFindings } from '../machine-checks.ts';
 import { configFor } from '../older-install.ts';
+import type { Card } from '../stored-links.ts';
 import { pendingReturn, INSTALL_DEADLINE_MS } from '../whereabouts.ts';
 import { assertTime } from '../no-time.ts';
 import { summarizeContents } from '../../../images/disks/foreign.ts';
@@ -190,17 +193,20 @@ interface Machine {
   readonly disks: Awaited<ReturnType<typeof readDisks>>;
   readonly systemDisk: Awaited<ReturnType<typeof readSystemDisk>>;
   readonly talos: string;
+  readonly cards: readonly Card[];
 }
 
 /** Undefined for a container. */
 async function readMachine(tools: StepTools, { name, session, options }: OpenNode): Promise<Machine | undefined> {
   if (!installsToDisk(specOf(tools, name))) return undefined;
-  const [disks, systemDisk, talos] = await Promise.all([
+  const [disks, systemDisk, talos, links] = await Promise.all([
     readDisks(session, options),
     readSystemDisk(session, options),
     readTalosVersion(session, options),
+    readAll(session, linkKind, options),
   ]);
-  return { disks, systemDisk, talos };
+  const cards = links.filter(({ type, kind }) => type === 'ether' && kind === '');
+  return { disks, systemDisk, talos, cards };
 }
 
 /** What the machine gets now, in order. `auto` is the only apply mode that every Talos version accepts in maintenance mode. */
@@ -209,7 +215,7 @@ function requestsFor(step: ApplyStep, tools: StepTools, machine: Machine | undef
   const { form, kubernetes } = step.args;
   if (machine?.systemDisk !== null || (form !== undefined && isAtLeastMinor(machine.talos, minorOf(form))))
     return [{ config, mode: 'auto' }];
-  const { talos, disks } = machine;
+  const { talos, disks, cards } = machine;
   const node = specOf(tools, step.node);
   const route = routeFrom(talos, { node, wanted: renderedConfig(tools, node.name), kubernetes });
   if (route.kind === 'old-form')
@@ -225,7 +231,7 @@ function requestsFor(step: ApplyStep, tools: StepTools, machine: Machine | undef
         hint: `Nothing was changed. Select the install disk by its serial number, or boot an image of ${node.talos}.`,
       },
     );
-  const { stored, active } = installerConfigs(config, talos, target.disk.devPath);
+  const { stored, active } = installerConfigs(config, talos, target.disk.devPath, cards);
   return [
     { config: stored, mode: 'staged' },
     { config: active, mode: 'try', tryTimeoutMs: UNTIL_REBOOT_MS },

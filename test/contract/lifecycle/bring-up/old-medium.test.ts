@@ -123,6 +123,35 @@ describe('a medium of Talos 1.13', () => {
     expect((await world.plan()).plan.steps).toEqual([]);
   });
 
+  const BOND = 'interface: bond0, bond: { mode: active-backup, deviceSelectors: [{ hardwareAddr: "00:23:24:*" }] }';
+  const ADDRESS = 'addresses: [10.0.4.101/24], routes: [{ network: 0.0.0.0/0, gateway: 10.0.4.1 }]';
+  const interfaces = (fields: string): string => `patches: [{ machine: { network: { interfaces: [{ ${fields} }] } } }]`;
+  const UUID = 'mac: null, uuid: 4c4c4544-0000-4000-8000-000000000001';
+
+  test.each([
+    ['a static address', UUID],
+    ['a bond', `${UUID}, address: { unmanaged: 10.0.4.101 }, ${interfaces(`${BOND}, ${ADDRESS}`)}`],
+    [
+      'a VLAN',
+      `${UUID}, address: { unmanaged: 10.0.4.101 }, ${interfaces(`deviceSelector: { driver: virtio_net }, vlans: [{ vlanId: 4, ${ADDRESS} }]`)}`,
+    ],
+  ])('keeps %s in the old form while the installed Talos waits for its config', async (_, node) => {
+    const world = await operatorWorld(file(`talos: v1.14.7, w: null, cp: { ${node} }`), {
+      machine: booting('v1.13.9'),
+    });
+    const waitsAt = new Set<string>();
+    world.simulation.onChange(() => {
+      for (const { talos, stage, addresses } of world.simulation.inspect())
+        if (talos === 'v1.14.7' && stage === 'maintenance') for (const address of addresses) waitsAt.add(address);
+    });
+
+    const result = await world.apply();
+
+    expect(world.rendered.get('cp')?.config).toContain('interfaces:');
+    expect(result.exit, result.message).toBe(0);
+    expect([...waitsAt]).toEqual(['10.0.4.101']);
+  });
+
   test('ends with a cause if the installer keeps failing', async () => {
     const world = await operatorWorld(file('talos: v1.14.7, w: null'), { machine: booting('v1.13.9') });
     world.simulation.fault('cp', { kind: 'install-fails', message: 'no space left on device' });
