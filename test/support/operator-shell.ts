@@ -9,6 +9,7 @@ import { systemRandom } from '../../src/base/system.ts';
 import { imageContents, registerPinnedSchematics } from '../../src/cli/cluster/image-contents.ts';
 import { imageOf } from '../../src/images/node-image.ts';
 import { generateBundle, renderBundle } from '../../src/secrets/bundle.ts';
+import type { MachineDefinition } from '../../src/sim/definition.ts';
 import { createSimFactories } from '../../src/sim/factory/factories.ts';
 import { simulatedInfrastructure } from '../../src/sim/proxmox/from-cluster.ts';
 import { createSimulatedProxmox } from '../../src/sim/proxmox/proxmox.ts';
@@ -17,8 +18,12 @@ import { witnessOf } from '../talos/lab/simulated-backend.ts';
 import { createBusyClock, runOnSimulation } from '../talos/lab/simulated-command.ts';
 import { loadSound } from './cluster-file.ts';
 
-/** `text` names its bundle `secrets.yaml`. All is removed when the test ends. */
-export async function operatorShell(text: string, env: Readonly<Record<string, string>> = {}) {
+/** `text` names its bundle `secrets.yaml`. `adapt` changes each machine. All is removed when the test ends. */
+export async function operatorShell(
+  text: string,
+  env: Readonly<Record<string, string>> = {},
+  adapt = (machine: MachineDefinition): MachineDefinition => machine,
+) {
   const folder = mkdtempSync(join(tmpdir(), 'ichor-operator-'));
   const write = (name: string, content: string): void => {
     mkdirSync(dirname(join(folder, name)), { recursive: true });
@@ -48,7 +53,7 @@ export async function operatorShell(text: string, env: Readonly<Record<string, s
   const simulation = createSimulation({
     clock,
     seed: cluster.name,
-    machines: twin.machines,
+    machines: twin.machines.map(adapt),
     imageSource,
     pull: factories.pull,
   });

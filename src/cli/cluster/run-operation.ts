@@ -4,6 +4,7 @@ import { operate, preview, type OperateRequest, type ClusterTarget } from '../..
 import { optional } from '../../base/record.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import {
+  barringFindings,
   isStopped,
   undoWarning,
   type NodeDrill,
@@ -169,18 +170,19 @@ function printDryRun(
   { noteKey = 'note' }: RunOperationOptions,
 ): void {
   const { plan, note } = shown;
+  const isRefused = isStopped(plan) || (plan.steps.length === 0 && barringFindings(plan).length > 0);
   if (flags.output === 'json') printJson(context, { plan, ...optional(noteKey, note) });
   else {
     printPlanFindings(context, shown);
     printProse(
       context,
-      plan.steps.length === 0 && !isStopped(plan)
+      plan.steps.length === 0 && !isRefused
         ? 'Nothing to do.'
         : planText(context, context.process.stdout, flags, shown),
     );
     const line = context.words && renderSuggestedCommand(context.words, plan);
     if (line !== undefined) print(context, `\n${line}`);
   }
-  if (isStopped(plan)) throw new Exit(4);
+  if (isRefused) throw new Exit(4);
   if (plan.steps.length > 0) throw new Exit(2);
 }

@@ -2,14 +2,14 @@
 import { groupBy } from '../../base/node-names.ts';
 import { isNetwork, mediaOf } from '../../catalog/boot.ts';
 import { isAtLeastMinor, minorOf } from '../../catalog/version.ts';
-import { earlierReleases } from '../../catalog/versions.ts';
 import { nodeIn, valueOf } from '../../observe/facts/observation.ts';
+import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { NodeSpec } from '../../spec/model.ts';
 import { nodesText } from '../core/plan/pending-text.ts';
 import type { PlanInput } from '../core/step/draft.ts';
 import { findingAboutNode } from '../core/step/node-finding.ts';
-import { routeFrom } from './install-route.ts';
+import { oldestMedium, routeFrom } from './install-route.ts';
 
 type Input = Pick<PlanInput, 'observation' | 'rendered'>;
 
@@ -33,24 +33,43 @@ function whyUseless(medium: string, { rendered }: Input, node: NodeSpec): string
   return route.kind === 'none' ? route.why : undefined;
 }
 
-/** Warns before the wipe of a system disk of a medium that the node may boot, and that could not install it. */
-export function guessedMediumFindings(input: Input, node: NodeSpec): readonly Finding[] {
-  if (nextMedium(input, node) !== undefined) return [];
-  const attached = attachedVersion(input, node);
-  const medium = attached ?? (node.boot.server === undefined ? undefined : earlierReleases(node.talos)[0]);
-  const why = medium && whyUseless(medium, input, node);
-  if (medium === undefined || why === undefined) return [];
-  const subject =
-    attached === undefined ? `a boot medium that still has Talos ${minorOf(medium)}` : `its drive with Talos ${medium}`;
-  return [
-    findingAboutNode(node, {
+/**
+ * What a plan that wipes the system disks of `nodes` says about their next boot. It warns of a medium that cannot install a node, and names
+ * the oldest Talos that can where the medium is unknown.
+ */
+export function mediumFindings(input: Input, nodes: readonly NodeSpec[]): readonly Finding[] {
+  const oldestFor = (node: NodeSpec): string => oldestMedium({ node, wanted: input.rendered.get(node.name) });
+
+  const warnings = nodes.flatMap((node) => {
+    const medium = nextMedium(input, node) ?? attachedVersion(input, node);
+    const why = medium && whyUseless(medium, input, node);
+    if (why === undefined) return [];
+
+    return findingAboutNode(node, {
       severity: 'warning',
       rule: 'boot-media-too-old',
-      message: `${node.name} cannot be installed from ${subject}: ${why}`,
-      hint: `Before the wipe, make sure that it will boot ${node.talos}: \`ichor image usb\` writes a drive, and a boot server needs the current cluster file.`,
-    }),
-  ];
+      message: `${node.name} cannot be installed from its drive with Talos ${medium}: ${why}`,
+      hint: `Before the wipe, make sure that it will boot Talos ${oldestFor(node)} or later. ${NEW_MEDIA}`,
+    });
+  });
+
+  // Ichor itself inserts the ISO of a VM that it makes.
+  const unknown = nodes.filter(
+    (node) =>
+      node.proxmox?.api === undefined &&
+      nextMedium(input, node) === undefined &&
+      !warnings.some((warning) => warning.node === node.name),
+  );
+  const notices = [...groupBy(unknown, oldestFor)].map(([oldest, own]): Finding => ({
+    ...byRule('boot-media-unknown'),
+    message: `the boot medium of ${nodesText(own.map(({ name }) => name))} must have Talos ${oldest} or later, and Ichor cannot see its version`,
+    hint: NEW_MEDIA,
+  }));
+
+  return [...warnings, ...notices];
 }
+
+const NEW_MEDIA = '`ichor image usb` writes a new drive, and a boot server needs the current cluster file.';
 
 /** Names the declared media that fall behind. `lastTalos` has the final version of each node that is upgraded. */
 export function outdatedMediaFindings(input: PlanInput, lastTalos: ReadonlyMap<string, string>): readonly Finding[] {
@@ -77,7 +96,7 @@ export function outdatedMediaFindings(input: PlanInput, lastTalos: ReadonlyMap<s
       hint:
         why === ''
           ? 'Ichor can still install a node from the old Talos.'
-          : `The old Talos cannot install a node: ${why}. \`ichor image usb\` writes a new drive, and a boot server needs the current cluster file.`,
+          : `The old Talos cannot install a node: ${why}. ${NEW_MEDIA}`,
     };
   });
 }

@@ -16,14 +16,14 @@ import type { Finding } from '../../spec/finding.ts';
 import { controlPlanes, type NodeSpec } from '../../spec/model.ts';
 import { installAddon, withoutRepeatedFailures } from '../add-ons/index.ts';
 import { planCluster } from '../apply/index.ts';
-import { guessedMediumFindings, nextMedium } from '../bring-up/index.ts';
+import { nextMedium } from '../bring-up/index.ts';
 import { consentsOf } from '../core/plan/invariants.ts';
 import { barringFindings, subplanForNodes, type Plan, withoutSteps } from '../core/plan/plan.ts';
 import { publishConsents } from '../core/plan/pulled-images.ts';
 import { requestConsent, fleetOf, type Draft, type PlanInput } from '../core/step/draft.ts';
 import type { Step, Texts } from '../core/step/step.ts';
 import { newerReleaseFindings, upgrade, upgradeNoteFindings } from '../talos-upgrade/index.ts';
-import { buildAnew, nextInstallFindings, resetNode } from '../teardown/index.ts';
+import { buildAnew, nextInstallFindings, nextMediumFindings, resetNode } from '../teardown/index.ts';
 import { replaceSystemDisk } from '../vms/index.ts';
 import { lockedFinding, volumeNeeds } from '../volumes/index.ts';
 import { optional } from '../../base/record.ts';
@@ -109,17 +109,12 @@ export function announceBuild(draft: Draft, only: string | undefined): readonly 
     // A failure of the build stops the wipes.
     ...warnings.map((one) => (one.stops === undefined ? one : { ...one, stops: steps.map(({ id }) => id) })),
     ...ofInstalls,
-    ...mediumFindings(draft),
+    ...nextMediumFindings(draft),
     ...plan.findings.filter((one) => one.rule === 'installer-signature' && !isToldAlready(one)),
     ...upgradeNoteFindings(input, new Map(rebuilt.map(({ name, talos }) => [name, talos])), only === undefined),
     ...newerReleaseFindings(input),
     ...gainedDefaultFindings(input, plan.steps),
   ];
-}
-
-function mediumFindings({ input, steps }: Draft): readonly Finding[] {
-  const blank = resetNode.among(steps).flatMap(({ node, args }) => (args.systemDisk ? node : []));
-  return input.cluster.nodes.flatMap((node) => (blank.includes(node.name) ? guessedMediumFindings(input, node) : []));
 }
 
 function chartArguments(installs: readonly Step[]): { readonly charts?: Texts; readonly origins?: Texts } {

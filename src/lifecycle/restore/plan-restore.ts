@@ -11,7 +11,7 @@ import { byRule } from '../../reference/rules/rules.ts';
 import { etcdStarters } from '../../spec/etcd-starter.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { wantedIp, type NodeSpec } from '../../spec/model.ts';
-import { kubernetesApi, planArrival } from '../bring-up/index.ts';
+import { kubernetesApi, planArrival, refuseUselessMedia } from '../bring-up/index.ts';
 import { planOf } from '../core/plan/finish-plan.ts';
 import type { Plan } from '../core/plan/plan.ts';
 import { requestConsent, draftOf, plannedStepIds, wasPlanned, type Draft, type PlanInput } from '../core/step/draft.ts';
@@ -74,6 +74,7 @@ export function planRestore(input: PlanInput, backup: RestoreSource): Plan {
   );
   askForConsents(draft, backup, gone);
   draft.findings.push(...backup.check([first, ...joining].map(nameOf)));
+  refuseUselessMedia(input, blank.map(nameOf));
   for (const { node } of blank) planArrival(draft, node);
   emptyControlPlanes(draft, running, first);
   addRecovery(draft, {

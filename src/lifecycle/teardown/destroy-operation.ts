@@ -8,6 +8,7 @@ import type { Operation } from '../core/runner/operation.ts';
 import { specOf } from '../core/step/change-node.ts';
 import { draftOf } from '../core/step/draft.ts';
 import { RUN_AGAIN } from '../power/index.ts';
+import { nextMediumFindings } from './next-install.ts';
 import { externalCleanupHint } from './plan-remove.ts';
 import { withBootServer } from './read-boot-server.ts';
 import { readOutliving } from './read-outliving.ts';
@@ -38,7 +39,7 @@ export function destroyAll({ off = false, wipeDisk = false }: DestroyWork = {}):
     plan(input, outliving) {
       const draft = draftOf(input);
       planClusterTeardown(draft, { isRebuilt: false, off, wholeDisk: wipeDisk, keep: [] });
-      if (draft.steps.length > 0) draft.findings.push(...outliving);
+      if (draft.steps.length > 0) draft.findings.push(...outliving, ...nextMediumFindings(draft));
       return planOf(draft);
     },
     end({ input: { cluster }, plan, progress }) {

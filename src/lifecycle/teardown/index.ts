@@ -4,7 +4,7 @@ import { awaitMachine, buildAnew, removeRebuildMarks } from './steps/await-machi
 import { resetNode } from './steps/reset-node.ts';
 
 export { destroy, destroyAll } from './destroy-operation.ts';
-export { nextInstallFindings } from './next-install.ts';
+export { nextInstallFindings, nextMediumFindings } from './next-install.ts';
 export { withBootServer } from './read-boot-server.ts';
 export { readOutliving } from './read-outliving.ts';
 export {

@@ -2,7 +2,7 @@
 import { IchorError } from '../../base/errors.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { NodeSpec } from '../../spec/model.ts';
-import { installDiskFindings, installerIn, secureBootFindings } from '../bring-up/index.ts';
+import { installDiskFindings, installerIn, mediumFindings, secureBootFindings } from '../bring-up/index.ts';
 import { confirmText } from '../core/consent/consent.ts';
 import { configOf, requestConsent, type Draft } from '../core/step/draft.ts';
 import { replaceSystemDisk } from '../vms/index.ts';
@@ -30,6 +30,14 @@ export function nextInstallFindings(draft: Draft, node: NodeSpec): readonly Find
     ...secureBootFindings(node, seen, installerIn(config)),
     ...(lostLink.length === 0 && keepsDisks ? installDiskFindings(wiped) : lostLink),
   ];
+}
+
+/** What the boot media need whose machines lose their system disks in this draft. */
+export function nextMediumFindings({ input, steps }: Draft): readonly Finding[] {
+  const blank = resetNode.among(steps).flatMap(({ node, args }) => (args.systemDisk ? node : []));
+  const nodes = input.cluster.nodes.filter(({ name }) => blank.includes(name));
+
+  return mediumFindings(input, nodes);
 }
 
 /** The machine as an install will find it. A wiped disk loses the links that are named after its contents. */

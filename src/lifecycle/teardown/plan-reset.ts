@@ -93,7 +93,8 @@ export function planReset(draft: Draft, work: ResetWork): readonly Finding[] {
     waitingFor: end === 'off' ? `${name} to be off` : `${name} to come up again`,
     estimateMs: rebootMs,
   });
-  return [...(end === 'maintenance' ? mediaFindings(draft, seen) : []), ...osdLabelFindings(seen, target.lostDisks)];
+  const bootsOwnDisk = end === 'maintenance' && !target.systemDisk;
+  return [...(bootsOwnDisk ? mediaFindings(draft, seen) : []), ...osdLabelFindings(seen, target.lostDisks)];
 }
 
 function mediaFindings(draft: Draft, seen: NodeObservation): readonly Finding[] {

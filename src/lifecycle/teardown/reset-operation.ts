@@ -9,7 +9,7 @@ import { externalCleanupHint, planRemove, toleranceFindings } from './plan-remov
 import { planReset, type ResetWork } from './plan-reset.ts';
 import { resetNode, type ResetStep } from './steps/reset-node.ts';
 import { installAdvice } from '../core/plan/consequences.ts';
-import { checkNextInstall } from './next-install.ts';
+import { checkNextInstall, nextMediumFindings } from './next-install.ts';
 import { withBootServer } from './read-boot-server.ts';
 import { bootServerFindings } from './way-back.ts';
 
@@ -28,7 +28,12 @@ export function reset(
       planOnNode(input, node, (draft) => {
         const findings = planReset(draft, { node, what, graceful, off });
         const needsInstall = resetNode.among(draft.steps).some(({ args }) => args.end !== 'back');
-        return [...findings, ...checkNextInstall(draft, node), ...(needsInstall ? installAdvice(input, node) : [])];
+        return [
+          ...findings,
+          ...checkNextInstall(draft, node),
+          ...nextMediumFindings(draft),
+          ...(needsInstall ? installAdvice(input, node) : []),
+        ];
       }),
     async readFindings(deps, plan, signal, input) {
       if (!resetNode.among(plan.steps).some(({ args }) => args.systemDisk)) return [];

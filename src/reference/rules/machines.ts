@@ -49,6 +49,11 @@ export const MACHINE_RULES = {
     'Write the media again, and give the boot server the current cluster file.',
     'in-plan',
   ],
+  'boot-media-unknown': [
+    'notice',
+    'The plan wipes a system disk, and Ichor cannot see which Talos the machine boots then. It names the oldest one that can install the node.',
+    'Check the drive or the boot server before the wipe. `boot.media.talos` declares the version of a drive.',
+  ],
   'cilium-kernel': [
     'warning',
     'The Cilium that runs, or would be installed, crashes on the kernel of this Talos version.',
