@@ -9,11 +9,12 @@ import { acceptsConfigChanges } from '../core/step/repairs.ts';
 import { isWholeDocument } from '../../talos/settings/setting.ts';
 import { KERNEL_MODULES, MACHINE_FILES, EXTENSION_SERVICES, UDEV_RULES } from '../../talos/settings/rows/host.ts';
 import { RUNTIME_SPEC, CONTAINERD_FILES } from '../../talos/settings/rows/registries.ts';
+import { overlayGuards } from './overlay-guards.ts';
 
 export interface BootSettings {
   /** The changes that the upgrade makes. */
   readonly changes: readonly ConfigDifference[];
-  /** The changes without which the boot may not finish. A saved plan of an earlier release may have another step for them. */
+  /** The changes without which the boot may not finish, or is not safe. A saved plan of an earlier release may have another step for them. */
   readonly needed: readonly ConfigDifference[];
   /** Those of `needed` that only the new Talos takes. They are sent during its first boot, which waits for them. */
   readonly late: readonly ConfigDifference[];
@@ -29,11 +30,12 @@ export function bootSettings(
   const config = valueOf(observed.facts.config);
   if (config === undefined || !acceptsConfigChanges(observed)) return { changes: [], needed: [], late: [], held: [] };
   const changesExtensions = added.length + removed.length > 0;
+  const guards = overlayGuards(draft, observed, added);
   const needed = config.differences.filter(
     (one) =>
       isSendable(one, config) &&
       one.effect?.kind !== 'reboot' &&
-      (isAwaitedAtBoot(one) || (changesExtensions && configuresExtensions(one))),
+      (isAwaitedAtBoot(one) || guards.includes(one) || (changesExtensions && configuresExtensions(one))),
   );
   const due = changesWithReboot(observed);
   const isShared = takesRebootChanges(draft, observed);

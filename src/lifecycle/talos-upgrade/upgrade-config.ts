@@ -14,7 +14,7 @@ import type { ConfigChanges, NodeStep, Texts } from '../core/step/step.ts';
 export type UpgradeConfig = Partial<ConfigChanges> & {
   /** Those of `places` that the installer reads. */
   installerPlaces?: Texts;
-  /** The settings without which the boot may not finish. They are staged even if the running Talos refuses the others. */
+  /** The settings without which the boot may not finish, or is not safe. They are staged even if the running Talos refuses the others. */
   neededPlaces?: Texts;
   /** Those of them that only the new Talos takes. */
   latePlaces?: Texts;

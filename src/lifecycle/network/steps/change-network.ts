@@ -33,6 +33,7 @@ import {
   done,
   due,
   GO,
+  isPlannedChange,
   pending,
   sends,
   wait,
@@ -103,6 +104,7 @@ export function planNetworkChanges(draft: Draft): void {
     const known = networkChanges(observed).filter(
       (difference) =>
         endpoint?.holds(difference) !== true &&
+        !isPlannedChange(draft, node.name, difference) &&
         (mayRepair(observed, difference)
           ? isAllowed
           : (isFree || (isAllowed && lacksOnlyKubernetes(cluster, observation))) && mayTry()),

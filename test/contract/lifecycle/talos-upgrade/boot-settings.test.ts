@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { convergeUnattended } from '../../../../src/lifecycle/apply/converge-operation.ts';
 import { converge } from '../../../../src/lifecycle/apply/index.ts';
 import type { Plan } from '../../../../src/lifecycle/core/plan/plan.ts';
+import { configValues } from '../../../../src/talos/config-values.ts';
 import { fileOf } from '../../../support/cluster-shape.ts';
 import { activeText, operatorWorld, submitByHand, type OperatorWorld } from '../../../support/example-world.ts';
 
@@ -175,4 +176,82 @@ test('a saved plan that sends the document after the boot keeps its steps, and g
     expect.arrayContaining(['upgrade/w-1', 'change-config/w-1']),
   );
   expect(result, result.message).toMatchObject({ exit: 2, plan: { differences: [{ confirm: ['reboot:w-1'] }] } });
+});
+
+describe('the subnets that keep etcd and the kubelet off a tailnet', () => {
+  const LAN = ['10.0.4.0/24'];
+  const ETCD = { cluster: { etcd: { advertisedSubnets: LAN } } };
+  const KUBELET = { machine: { kubelet: { nodeIP: { validSubnets: LAN } } } };
+  const KUBELET_DOCUMENT = { apiVersion: 'v1alpha1', kind: 'KubeNodeConfig', nodeIP: { validSubnets: LAN } };
+  const SYSCTL = { machine: { sysctls: { 'vm.max_map_count': '262144' } } };
+  const FEATURE = 'features: { tailscale: { authKey: { env: TS_AUTHKEY } } }\n';
+  const OPTIONS = { confirmed: ['reboot:cp-1'] };
+
+  function plane(talos: string, node: object = {}, more = ''): string {
+    const text = fileOf({ controlPlanes: 1, workers: 0, talos, nodes: { 'cp-1': node } });
+    return text.replace(/kubernetes: .*/, 'kubernetes: v1.36.3') + more;
+  }
+
+  /** Collects each config with which the node has run Tailscale's document. */
+  function watchConfigs({ simulation }: OperatorWorld): ReadonlySet<string> {
+    const configs = new Set<string>();
+    simulation.onChange(() => {
+      const text = simulation.world().machines['cp-1']?.run?.config?.text ?? '';
+      if (text.includes('TS_AUTHKEY')) configs.add(text);
+    });
+    return configs;
+  }
+
+  test.each([
+    ['patches', 'v1.13.9', 'v1.13.9', withImage(['tailscale'], SERVICE, ETCD, KUBELET), ''],
+    ['patches', 'v1.14.1', 'v1.14.1', withImage(['tailscale'], SERVICE, ETCD, KUBELET_DOCUMENT), ''],
+    ['patches', 'v1.13.9', 'v1.14.1', withImage(['tailscale'], SERVICE, ETCD, KUBELET), ''],
+    ['documents', 'v1.13.9', 'v1.14.1', withImage(['tailscale'], SERVICE, ETCD, KUBELET_DOCUMENT), ''],
+    ['the feature', 'v1.13.9', 'v1.13.9', {}, FEATURE],
+    ['the feature and patches', 'v1.13.9', 'v1.13.9', { patches: [ETCD, KUBELET] }, FEATURE],
+  ])('go with the boot that brings it by %s, from %s to %s', async (_, from, talos, node, more) => {
+    const world = await edited(plane(from), plane(talos, node, more), OPTIONS);
+    const configs = watchConfigs(world);
+
+    const result = await world.apply();
+
+    expect(result, result.message).toMatchObject({ exit: 0, plan: { steps: [] } });
+    expect(result.outcomes.map(({ step }) => step.kind)).not.toContain('change-network');
+    expect(configs.size).toBeGreaterThan(0);
+    for (const config of configs) expect(config.match(/advertisedSubnets|validSubnets/g)).toHaveLength(2);
+  });
+
+  test.each([
+    ['another setting', withImage(['tailscale'], SERVICE, SYSCTL), 'change-config/cp-1'],
+    ['the subnets beside another extension', withImage(['nvme-cli'], KUBELET), 'change-config/cp-1'],
+  ])('leave %s its own step', async (_, node, id) => {
+    const world = await edited(plane('v1.13.9'), plane('v1.13.9', node), OPTIONS);
+
+    expect(changesOf((await world.plan()).plan)).toEqual(['upgrade/cp-1', id]);
+  });
+
+  test('leave a new address of etcd its own trial', async () => {
+    const elsewhere = { cluster: { etcd: { advertisedSubnets: ['10.9.0.0/24'] } } };
+    const links = [{ name: 'dummy0', dummy: true, addresses: ['10.9.0.2/24'] }];
+    const after = plane('v1.13.9', { links, ...withImage(['tailscale'], SERVICE, elsewhere) });
+    const world = await edited(plane('v1.13.9', { links }), after, { confirmed: ['reboot:cp-1', 'interrupt:cp-1'] });
+
+    expect(changesOf((await world.plan()).plan)).toEqual(['upgrade/cp-1', 'change-network/cp-1']);
+  });
+
+  const HANGS = 'qemu-guest-agent';
+  const REVERTS = 'limits: { onFailure: revert }\naccept: [{ rule: extension-wrong-platform, reason: a test }]\n';
+
+  test.each([
+    ['patches', withImage(['tailscale', HANGS], SERVICE, ETCD, KUBELET), ''],
+    ['the feature', withImage([HANGS]), FEATURE],
+  ])('are taken back with a boot that fails, if %s brought them', async (_, node, more) => {
+    const world = await edited(plane('v1.13.9'), plane('v1.13.9', node, REVERTS + more), OPTIONS);
+    const former = await activeText(world, 'cp-1');
+
+    const { exit, message } = await world.apply();
+
+    expect([exit, message]).toEqual([3, expect.stringContaining('The change was taken back on cp-1')]);
+    expect(configValues(await activeText(world, 'cp-1'))).toEqual(configValues(former));
+  });
 });
