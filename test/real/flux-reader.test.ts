@@ -88,7 +88,7 @@ test.skipIf(kubectl === undefined || flux === undefined).each(cases)(
       execFileSync(program, args.split(' '), { cwd: folder.path(), env, input, encoding: 'utf8', stdio: 'pipe' });
     const expected = chartsIn(run, build(run), releases);
 
-    const repository = readRepositoryCharts(files, [], 'clusters/main');
+    const repository = readRepositoryCharts(files, [], { path: 'clusters/main' });
 
     for (const [index, name] of releases.entries()) {
       const { version, source } = findNamedChart({ name }, repository);

@@ -65,7 +65,7 @@ export class GitItems {
     const supplied: Manifest[] = [];
     for (const { file } of cluster.bootstrap?.secrets ?? [])
       supplied.push(...readManifests(await this.#sources.readFile(file, signal), file));
-    const charts = readRepositoryCharts(files, supplied, repository?.path);
+    const charts = readRepositoryCharts(files, supplied, repository);
     // The chain's own files are for the user's key, which need not be that of Flux.
     const own = new Set(cluster.bootstrap?.secrets.map(({ file }) => lastPathSegment(file)));
     const deployed = new Map([...charts.deployed].filter(([file]) => !own.has(lastPathSegment(file))));

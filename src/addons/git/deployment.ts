@@ -1,8 +1,16 @@
 /** Follows Flux' Kustomizations and Argo CD's Applications from a cluster's folder, and gives the objects as the tool would apply them. */
 import { fieldsOf, isRecord, listField, textField, type Fields } from '../../base/record.ts';
 import { substituted, type Variables } from './flux-variables.ts';
-import { isOfGroup, resolveInRepository, withDoubts, writtenNameOf, type GitDocument } from './held-chart.ts';
+import {
+  isOfGroup,
+  resolveInRepository,
+  withDoubts,
+  writtenNameOf,
+  type GitDocument,
+  type GitFiles,
+} from './held-chart.ts';
 import type { Built, Kustomize } from './kustomize.ts';
+import { argoSource, fluxSource, OwnSources, type ClusterPlace, type SourceUse } from './own-sources.ts';
 import { dataOf, References } from './references.ts';
 
 export interface Deployment {
@@ -14,6 +22,7 @@ export interface Deployment {
   readonly hasRoot: boolean;
   /** The builds behind `files`, without that of the cluster's folder. */
   readonly builds: readonly SyncBuild[];
+  readonly sources: OwnSources;
 }
 
 /** What one Kustomization or Application applies. */
@@ -24,12 +33,19 @@ export interface SyncBuild extends Built {
 }
 
 /** `supplied` are the Secrets and ConfigMaps that the cluster gets from elsewhere. */
-export function deploymentOf(kustomize: Kustomize, supplied: readonly GitDocument[], path?: string): Deployment {
+export function deploymentOf(
+  files: GitFiles,
+  kustomize: Kustomize,
+  supplied: readonly GitDocument[],
+  { path, repo }: ClusterPlace,
+): Deployment {
   const root = resolveInRepository('', path ?? '') ?? '';
   const hasRoot = root !== '' || kustomize.kustomizations.has('');
   const outermost = kustomize.outermost();
   const all = outermost.map((one) => (hasRoot ? { ...one, isForeign: true as const } : one));
-  const follower = new Follower(kustomize, all);
+  const uses = all.flatMap((one) => pathsOf(one, kustomize));
+  const sources = new OwnSources(files, all, uses, { root, repo });
+  const follower = new Follower(kustomize, sources);
   const built: Built = hasRoot ? kustomize.build(root) : { objects: [], files: [] };
   const inRoot = new Set(built.files);
   // The Kustomization of the cluster's folder need not lie in it.
@@ -53,6 +69,7 @@ export function deploymentOf(kustomize: Kustomize, supplied: readonly GitDocumen
     files: hasRoot ? ownFiles : rest.files,
     hasRoot,
     builds: (hasRoot ? own : rest).builds,
+    sources,
   };
 }
 
@@ -85,32 +102,41 @@ interface Followed {
   readonly states: ReadonlySet<string>;
 }
 
+/** The paths of a Kustomization or an Application whose folders this repository has, each with the settings for its build. */
+function pathsOf(document: GitDocument, kustomize: Kustomize): readonly (SourceUse & { readonly given: Fields })[] {
+  const spec = specOf(document);
+  const isFlux = isFluxSync(document);
+  if (!isFlux && !isOfGroup(document, 'argoproj.io', 'Application')) return [];
+
+  // A missing path means the root only in a Kustomization that could be read.
+  const mayBeRoot = isFlux && !document.unreadable;
+  return (isFlux ? [spec] : [spec['source'], ...listField(spec, 'sources')].filter(isRecord)).flatMap((source) => {
+    const folder = resolveInRepository('', textField(source, 'path') ?? '');
+    if (folder === undefined || !kustomize.isFolder(folder) || (folder === '' && !mayBeRoot)) return [];
+
+    return isFlux
+      ? { ...fluxSource(spec), folder, given: spec }
+      : { ...argoSource(source), folder, given: fieldsOf(source['kustomize']) };
+  });
+}
+
 const MAX_ROUNDS = 6;
 const MAX_SYNCS = 50_000;
 
 class Follower {
   readonly #kustomize: Kustomize;
-  /** The names of the Flux sources that are this repository. */
-  readonly #ownSources = new Set<unknown>([undefined, 'flux-system']);
+  readonly #sources: OwnSources;
   readonly #deployed = new Map<string, Built>();
 
-  constructor(kustomize: Kustomize, all: readonly GitDocument[]) {
+  constructor(kustomize: Kustomize, sources: OwnSources) {
     this.#kustomize = kustomize;
-    for (const one of all.filter(isFluxSync))
-      if ((this.syncsOf(one)[0]?.folder ?? '') !== '') this.#ownSources.add(fieldsOf(specOf(one)['sourceRef'])['name']);
+    this.#sources = sources;
   }
 
-  /** A path that this repository lacks belongs to another one. Every repository has a root, so there the source decides. */
   syncsOf(document: GitDocument): readonly Sync[] {
-    const spec = specOf(document);
-    const isFlux = isFluxSync(document);
-    if (!isFlux && !isOfGroup(document, 'argoproj.io', 'Application')) return [];
-    const mayBeRoot = isFlux && !document.unreadable && this.#ownSources.has(fieldsOf(spec['sourceRef'])['name']);
-    return (isFlux ? [spec] : [spec['source'], ...listField(spec, 'sources')].filter(isRecord)).flatMap((source) => {
-      const folder = resolveInRepository('', textField(source, 'path') ?? '');
-      if (folder === undefined || !this.#kustomize.isFolder(folder) || (folder === '' && !mayBeRoot)) return [];
-      return { folder, settings: this.#settingsOf(isFlux ? spec : fieldsOf(source['kustomize']), folder) };
-    });
+    return pathsOf(document, this.#kustomize)
+      .filter((use) => this.#sources.follows(use, use.folder))
+      .map(({ folder, given }) => ({ folder, settings: this.#settingsOf(given, folder) }));
   }
 
   #settingsOf(given: Fields, folder: string): Fields {

@@ -54,7 +54,7 @@ export function findCni(cluster: Cluster, files: GitFiles): CniInGit {
   const both = cniAndRepository(cluster);
   if (both === undefined) return { kind: 'none' };
   const { wants, repository } = both;
-  const inGit = readRepositoryCharts(files, [], repository.path);
+  const inGit = readRepositoryCharts(files, [], repository);
   const [unreadable] = unreadableCniFiles(wants, inGit);
   if (unreadable !== undefined) return { kind: 'unclear', why: unreadableText(unreadable) };
   const found = cniCharts(wants, inGit);

@@ -46,7 +46,7 @@ function chartOf(changes: Record<string, object>, path?: string) {
     files[`apps/${name}/kustomization.yaml`] = overlay();
   }
   const texts = new Map(Object.entries({ ...files, ...changes }).map(([file, value]) => [file, stringify(value)]));
-  const found = findNamedChart({ name: 'net' }, readRepositoryCharts(texts, [], path));
+  const found = findNamedChart({ name: 'net' }, readRepositoryCharts(texts, [], { path }));
   return { version: found.version, ...found.source.values };
 }
 

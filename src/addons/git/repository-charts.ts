@@ -2,12 +2,13 @@
 import { fieldsOf, textField } from '../../base/record.ts';
 import type { Manifest } from '../../kubernetes/port.ts';
 import { argoCharts } from './argo-charts.ts';
-import { deploymentOf, type SyncBuild } from './deployment.ts';
+import { deploymentOf, type Deployment, type SyncBuild } from './deployment.ts';
 import { fluxCharts } from './flux-charts.ts';
 import { DOCUMENT_START, documentsOf, folderOf, hasUnknownForm, nameOf, unknownForm } from './held-chart.ts';
 import type { GitChart, GitDocument, GitFiles, UnreadableFile } from './held-chart.ts';
 import { kustomizeCharts } from './kustomize-charts.ts';
 import { Kustomize } from './kustomize.ts';
+import type { ClusterPlace } from './own-sources.ts';
 import { isUnrelated, withNulls } from './parse.ts';
 import { memoizeByObject } from '../../base/once.ts';
 
@@ -26,15 +27,15 @@ export interface RepositoryCharts {
 /** The CNI and the chain are looked up in the same files. */
 export const kustomizeOf = memoizeByObject((files: GitFiles) => new Kustomize(files));
 
-/** `supplied` are decrypted Secrets and ConfigMaps that the cluster gets before the charts. `path` is the cluster's folder. */
+/** `supplied` are decrypted Secrets and ConfigMaps that the cluster gets before the charts. */
 export function readRepositoryCharts(
   files: GitFiles,
   supplied: readonly Manifest[] = [],
-  path?: string,
-): RepositoryCharts {
+  place: ClusterPlace = {},
+): RepositoryCharts & Pick<Deployment, 'sources'> {
   const kustomize = kustomizeOf(files);
   const given = supplied.map((fields) => ({ file: '', fields }));
-  const deployment = deploymentOf(kustomize, given, path);
+  const deployment = deploymentOf(files, kustomize, given, place);
   const isDeployed = (file: string): boolean => !deployment.hasRoot || deployment.files.has(file);
   const documents = deployment.documents.map((one) =>
     withNamespace({ ...one, fields: withNulls(one.fields) }, kustomize),
@@ -53,6 +54,7 @@ export function readRepositoryCharts(
     ],
     documents,
     builds: deployment.builds,
+    sources: deployment.sources,
     deployed: new Map([...files].filter(([file]) => isDeployed(file))),
     unreadable: problems.filter(({ file }) => deployment.files.has(file)),
     opaque: problems.filter((problem) => !outlined.has(problem) && !isUnrelated(files, problem.file)),

@@ -70,7 +70,7 @@ const everyDamageOf = (files: object) =>
   Object.keys(files).flatMap((file) => Object.keys(DAMAGES).map((damage) => [file, damage] as const));
 
 async function valuesOf(folder: CommandFolder, path?: string) {
-  return findNamedChart({ name: 'dns' }, readRepositoryCharts(await readCheckout(folder.path()), [], path)).source
+  return findNamedChart({ name: 'dns' }, readRepositoryCharts(await readCheckout(folder.path()), [], { path })).source
     .values;
 }
 

@@ -37,12 +37,12 @@ export async function findMissingChainItems(
   );
   const repository = repositoryToRead(cluster);
   if (repository === undefined || crds.length + releases.length === 0) return [];
-  const { checkout, path } = repository;
+  const { checkout } = repository;
   const { revisions = [] } = (server && (await readFirstSync(server, signal))) ?? {};
   // A checkout that is behind still has what Git has dropped, and lacks what Git has gained.
   if (checkout !== undefined && checkoutState(gitHistory(checkout), revisions).kind !== 'behind') {
     const files = await readRepository(repository, signal);
-    const charts = files && readRepositoryCharts(files, [], path);
+    const charts = files && readRepositoryCharts(files, [], repository);
     const missing = [...crds, ...releases].filter(({ name }) => charts !== undefined && !isNamedIn(charts, name));
     return described(cluster, missing, 'the checkout');
   }

@@ -4,6 +4,7 @@ import { isFluxSync, specOf, type SyncBuild } from '../../../addons/git/deployme
 import { folderOf, nameOf, resolveInRepository } from '../../../addons/git/held-chart.ts';
 import type { GitDocument, GitFiles, UnreadableFile } from '../../../addons/git/held-chart.ts';
 import { listedPaths } from '../../../addons/git/listed-paths.ts';
+import { argoSource, fluxSource, type OwnSources } from '../../../addons/git/own-sources.ts';
 import { otherObjectsOfFile, type FileObjects, type WrittenDocument } from '../../../addons/git/parse.ts';
 import { kustomizeOf, readRepositoryCharts, type RepositoryCharts } from '../../../addons/git/repository-charts.ts';
 import type { SourcePosition } from '../../../base/errors.ts';
@@ -42,10 +43,10 @@ export function surveyRepository(cluster: Cluster, files: GitFiles): Survey {
   const hasPlainRoot = repo !== undefined && gitOpsRelease(cluster) === undefined;
   const path = written ?? (hasPlainRoot ? '' : instancePath(files));
   const root = path === undefined ? undefined : resolveInRepository('', path);
-  const [inGit, kustomize] = [readRepositoryCharts(files, [], path), kustomizeOf(files)];
-  const sources = ownSources(inGit, root);
+  const [inGit, kustomize] = [readRepositoryCharts(files, [], { path, repo }), kustomizeOf(files)];
+  const { sources } = inGit;
   const isOwn = (one: GitDocument): boolean =>
-    isFlux ? isOwnKustomization(one, sources) : isOwnApplication(one, repo);
+    isFlux ? isOwnKustomization(one, sources) : repo !== undefined && isOwnApplication(one, sources);
   const nested = inGit.builds.filter(({ way }) => way.every(isOwn));
   const lacksRoot = root !== undefined && !nested.some(({ folders }) => folders.includes(root));
   const all: readonly SyncBuild[] = lacksRoot
@@ -54,7 +55,9 @@ export function surveyRepository(cluster: Cluster, files: GitFiles): Survey {
   const builds = isFlux ? all : all.map((build) => withoutSubfolders(build, files));
   const sourceTexts = [...inGit.deployed.values()]
     .flatMap((text) => (text.includes('GitRepository') ? text.split(/^---/m) : []))
-    .filter((text) => /^kind: GitRepository/m.test(text) && sources.has(/\bname: "?([\w.-]+)/.exec(text)?.[1]));
+    .filter(
+      (text) => /^kind: GitRepository/m.test(text) && sources.syncsCluster(/\bname: "?([\w.-]+)/.exec(text)?.[1] ?? ''),
+    );
   const mayIgnore =
     sourceTexts.some((text) => /\bignore:/.test(text)) || files.paths?.some((one) => one.endsWith('.sourceignore'));
   const isRooted = root !== undefined && (root !== '' || kustomize.kustomizations.has(''));
@@ -94,26 +97,17 @@ function instancePath(files: GitFiles): string | undefined {
   return other === undefined && !only?.includes('${') ? only : undefined;
 }
 
-/** The names of the GitRepositories that are this repository: the usual one, and any from which the cluster's folder is synced. */
-function ownSources({ builds }: RepositoryCharts, root = ''): ReadonlySet<unknown> {
-  const ofRoot = builds.flatMap(({ way, folders }) => (root !== '' && folders.includes(root) ? way.slice(-1) : []));
-  return new Set([
-    'flux-system',
-    ...ofRoot.flatMap((one) => textField(fieldsOf(specOf(one)['sourceRef']), 'name') ?? []),
-  ]);
-}
-
 /** An OCI artifact or a bucket need not have the repository's layout. */
-function isOwnKustomization(document: GitDocument, sources: ReadonlySet<unknown>): boolean {
-  const { sourceRef, suspend } = specOf(document);
-  const { kind, name } = fieldsOf(sourceRef);
-  return isFluxSync(document) && kind === 'GitRepository' && sources.has(name) && suspend !== true;
+function isOwnKustomization(document: GitDocument, sources: OwnSources): boolean {
+  const spec = specOf(document);
+  const { kind, name } = fluxSource(spec);
+  return isFluxSync(document) && kind === 'GitRepository' && sources.syncsCluster(name) && spec['suspend'] !== true;
 }
 
-function isOwnApplication(document: GitDocument, repo: string | undefined): boolean {
-  const { repoURL, plugin } = fieldsOf(specOf(document)['source']);
-  const [own, other] = [repo, repoURL].map((url) => String(url).replace(/(?:\.git)?\/?$/, ''));
-  return document.fields['kind'] === 'Application' && repo !== undefined && own === other && plugin === undefined;
+function isOwnApplication(document: GitDocument, sources: OwnSources): boolean {
+  const source = fieldsOf(specOf(document)['source']);
+  const isOwn = 'repoURL' in source && sources.verdictOn(argoSource(source)) === 'own';
+  return document.fields['kind'] === 'Application' && isOwn && source['plugin'] === undefined;
 }
 
 /** Without a kustomization, Argo CD reads subfolders only on request, and follows no kustomization there. */
