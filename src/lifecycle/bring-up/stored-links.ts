@@ -21,6 +21,9 @@ export type Card = Pick<
 const ADDRESSING_KEYS = ['addresses', 'cidr', 'routes', 'mtu', 'dhcp', 'dhcpOptions'];
 const BOND_KEYS = ['mode', 'miimon', 'updelay', 'downdelay', 'xmitHashPolicy', 'lacpRate'];
 
+/** The old form may leave the mode out, and a `BondConfig` must have one. */
+const DEFAULT_BOND_MODE = 'balance-rr';
+
 /** Why the node's interfaces cannot be stored. Undefined if they can, or need not be. */
 export function whyLinksAreLost(config: string): string | undefined {
   const devices = devicesToStore((configValues(config) ?? []).map(fieldsOf));
@@ -80,7 +83,10 @@ function byName(device: Fields, namesOf: (selector: unknown) => readonly string[
   return names.map((name) => ({
     interface: name,
     ...only(device, ['dummy', ...ADDRESSING_KEYS]),
-    ...optional('bond', 'bond' in device ? { ...only(bond, BOND_KEYS), interfaces: ports } : undefined),
+    ...optional(
+      'bond',
+      'bond' in device ? { mode: DEFAULT_BOND_MODE, ...only(bond, BOND_KEYS), interfaces: ports } : undefined,
+    ),
     vlans,
   }));
 }
