@@ -10,7 +10,9 @@ import { hostOfUrl, passesSubnetFilter } from '../../spec/ip.ts';
 import { configValues } from '../../talos/config-values.ts';
 import { effectiveConfig } from '../../talos/effective/effective-config.ts';
 import { ETCD_SUBNETS } from '../../talos/settings/rows/control-plane.ts';
+import { EXTENSION_SERVICES } from '../../talos/settings/rows/host.ts';
 import { KUBELET_ADDRESS } from '../../talos/settings/rows/kubelet.ts';
+import { nameOfDocument } from '../../talos/settings/setting.ts';
 import { configOf, type Draft } from '../core/step/draft.ts';
 
 /** Each of these extensions has a service config of its own name. */
@@ -25,10 +27,11 @@ export function overlayGuards(
   const differences = valueOf(observed.facts.config)?.differences ?? [];
 
   // Only its service config shows the extension of a custom installer.
-  const isStarted = (name: string): boolean =>
-    added.map(shortName).includes(name) ||
-    differences.some(({ document, change }) => change === 'added' && document === `ExtensionServiceConfig/${name}`);
-  if (!OVERLAYS.some(isStarted)) return [];
+  const services = differences
+    .filter((one) => one.change === 'added' && EXTENSION_SERVICES.has(one))
+    .map(nameOfDocument);
+  const started = [...added.map(shortName), ...services];
+  if (!OVERLAYS.some((name) => started.includes(name))) return [];
 
   const ofEtcd = movesEtcd(draft, observed) ? [] : differences.filter((one) => ETCD_SUBNETS.has(one));
   return [...ofEtcd, ...differences.filter((one) => KUBELET_ADDRESS.has(one))];

@@ -203,14 +203,18 @@ describe('the subnets that keep etcd and the kubelet off a tailnet', () => {
   }
 
   test.each([
-    ['patches', 'v1.13.9', 'v1.13.9', withImage(['tailscale'], SERVICE, ETCD, KUBELET), ''],
-    ['patches', 'v1.14.1', 'v1.14.1', withImage(['tailscale'], SERVICE, ETCD, KUBELET_DOCUMENT), ''],
-    ['patches', 'v1.13.9', 'v1.14.1', withImage(['tailscale'], SERVICE, ETCD, KUBELET), ''],
-    ['documents', 'v1.13.9', 'v1.14.1', withImage(['tailscale'], SERVICE, ETCD, KUBELET_DOCUMENT), ''],
-    ['the feature', 'v1.13.9', 'v1.13.9', {}, FEATURE],
-    ['the feature and patches', 'v1.13.9', 'v1.13.9', { patches: [ETCD, KUBELET] }, FEATURE],
-  ])('go with the boot that brings it by %s, from %s to %s', async (_, from, talos, node, more) => {
-    const world = await edited(plane(from), plane(talos, node, more), OPTIONS);
+    ['patches', 'v1.13.9', plane('v1.13.9', withImage(['tailscale'], SERVICE, ETCD, KUBELET))],
+    ['patches', 'v1.14.1', plane('v1.14.1', withImage(['tailscale'], SERVICE, ETCD, KUBELET_DOCUMENT))],
+    ['patches and an upgrade', 'v1.13.9', plane('v1.14.1', withImage(['tailscale'], SERVICE, ETCD, KUBELET))],
+    [
+      'documents and an upgrade',
+      'v1.13.9',
+      plane('v1.14.1', withImage(['tailscale'], SERVICE, ETCD, KUBELET_DOCUMENT)),
+    ],
+    ['the feature', 'v1.13.9', plane('v1.13.9', {}, FEATURE)],
+    ['the feature and patches', 'v1.13.9', plane('v1.13.9', { patches: [ETCD, KUBELET] }, FEATURE)],
+  ])('go with the boot that brings it by %s, on %s', async (_, from, after) => {
+    const world = await edited(plane(from), after, OPTIONS);
     const configs = watchConfigs(world);
 
     const result = await world.apply();
