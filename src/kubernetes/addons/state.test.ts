@@ -68,3 +68,20 @@ test.each([
 
   for (const object of [flux, argo]) expect(stateOf({ apiVersion: 'v1', metadata, ...object })).toMatchObject({ why });
 });
+
+test.each([
+  ['cilium-operator', { availableReplicas: 1 }, 'current'],
+  [
+    'cilium-operator',
+    { availableReplicas: 1, conditions: [condition('Progressing', 'False', 'ProgressDeadlineExceeded')] },
+    'current',
+  ],
+  ['cilium-operator', { availableReplicas: 0 }, 'progressing'],
+  ['cilium-operator', { availableReplicas: 1, updatedReplicas: 1 }, 'progressing'],
+  ['hubble-relay', { availableReplicas: 1 }, 'progressing'],
+])('the Deployment %s with two replicas and the status %j is %s', (name, status, kind) => {
+  const metadata = { name, uid: '1', resourceVersion: '1', generation: 2 };
+  const live = { apiVersion: 'apps/v1', kind: 'Deployment', metadata, spec: { replicas: 2 } };
+
+  expect(stateOf({ ...live, status: { ...REPLICAS, ...status } }).kind).toBe(kind);
+});

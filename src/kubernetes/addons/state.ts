@@ -119,6 +119,8 @@ function application(object: LiveObject, status: Json): ObjectState {
 }
 
 function deployment(object: LiveObject, status: Json): ObjectState {
+  if (hasWorkingCiliumOperator(object, status)) return CURRENT;
+
   const progress = conditionOf(status, 'Progressing');
   if (progress?.reason === 'ProgressDeadlineExceeded') return { kind: 'failed', why: progress.text };
   const wanted = number(map(object, 'spec'), 'replicas') ?? 1;
@@ -127,6 +129,16 @@ function deployment(object: LiveObject, status: Json): ObjectState {
     wanted,
     Math.min(number(status, 'availableReplicas') ?? 0, number(status, 'updatedReplicas') ?? 0),
   );
+}
+
+/**
+ * Cilium's chart asks for two operators on different nodes, and only their leader works. So one is enough, as on a cluster whose other nodes
+ * have not joined yet. While an old replica is left, the available one may be that.
+ */
+function hasWorkingCiliumOperator({ metadata }: LiveObject, status: Json): boolean {
+  const isRolledOut = number(status, 'updatedReplicas') === number(status, 'replicas');
+
+  return metadata.name === 'cilium-operator' && isRolledOut && (number(status, 'availableReplicas') ?? 0) > 0;
 }
 
 function statefulSet(object: LiveObject, status: Json): ObjectState {
