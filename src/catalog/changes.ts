@@ -259,9 +259,10 @@ const CHANGES: readonly Change[] = [
   {
     version: '1.14',
     about: has('secured-volumes'),
-    severity: 'warning',
-    text: 'user, existing and external volumes are mounted noexec',
-    before: 'A volume with programs on it needs `mount: {secure: false}` in its document.',
+    severity: 'notice',
+    text: 'the host mounts user, existing and external volumes noexec',
+    before:
+      'Ordinary pods still run programs from them. If a service of the host or a pod with `hostUsers: false` cannot, set `mount: {secure: false}` in the document of that volume.',
   },
   {
     version: '1.14',
