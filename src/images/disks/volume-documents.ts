@@ -38,7 +38,8 @@ export function isVolumeDocument(document: string): boolean {
 
 /** Returns volumes in document order. EPHEMERAL is the only system volume included, because the others have no size limits to check. */
 export function declaredVolumes(config: string): readonly DeclaredVolume[] {
-  if (!/^kind:\s*\w*VolumeConfig\s*$/m.test(config)) return [];
+  // The redacted configs of an offline plan have each document as one line of JSON.
+  if (!/\bkind"?:\s*"?\w*VolumeConfig\b/.test(config)) return [];
   return (configValues(config) ?? []).flatMap((value) => (isRecord(value) ? volumeOf(value) : []));
 }
 
