@@ -81,16 +81,13 @@ test.each([
   expect(worker?.kind === 'destroys' && worker.procedure.join(' ')).not.toMatch(/etcd/);
 });
 
-test.each(['v1.11.6', 'v1.13.9'])(
-  'on Talos %s, a single control plane takes an etcd snapshot instead of leaving etcd',
-  (talos) => {
-    const steps = recreateProcedure('EPHEMERAL', { role: 'controlplane', talos, isAlone: true });
+test('on Talos 1.11, a single control plane takes an etcd snapshot instead of leaving etcd', () => {
+  const steps = recreateProcedure('EPHEMERAL', { role: 'controlplane', talos: 'v1.11.6', isAlone: true });
 
-    expect(steps[0]).toContain('etcd snapshot');
-    expect(steps.join(' ')).not.toMatch(/etcd leave|--graceful /);
-    expect(steps.at(-1)).toMatch(/before any `ichor apply`.*--recover-from=db\.snapshot/);
-  },
-);
+  expect(steps[0]).toContain('etcd snapshot');
+  expect(steps.join(' ')).not.toMatch(/etcd leave|--graceful /);
+  expect(steps.at(-1)).toMatch(/before any `ichor apply`.*--recover-from=db\.snapshot/);
+});
 
 test('a user volume is recreated by dropping its partition between two config changes', () => {
   const [remade] = planVolumeChanges([PRESENT], [{ ...WANTED, isEncrypted: true }], WORKER);

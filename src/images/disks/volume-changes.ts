@@ -147,7 +147,10 @@ function whyWrongSize({ sizeBytes, freeBehindBytes }: PresentVolume, want: Wante
   return `it has ${decimalAndBinarySize(sizeBytes)}, below the minimum of ${decimalAndBinarySize(min)}, and ${grow ? 'there is not enough free space that it can grow into' : 'it does not grow'}`;
 }
 
-/** Manual steps to recreate a volume, with the placeholders `NODE` and `PARTITION`. Ichor takes the same steps when it does the work. */
+/** The reset erases EPHEMERAL with the only copy of etcd, and the restore makes the volume as the file declares it. */
+const THROUGH_BACKUP = ['ichor backup', 'ichor reset NAME --no-graceful', 'ichor restore FILE'];
+
+/** Manual steps to recreate a volume, with the placeholders `NAME`, `NODE` and `PARTITION`. Ichor takes the same steps when it does the work. */
 export function recreateProcedure(id: string, node: VolumeOwner): readonly string[] {
   if (id !== 'EPHEMERAL')
     return [
@@ -156,10 +159,12 @@ export function recreateProcedure(id: string, node: VolumeOwner): readonly strin
       'talosctl -n NODE wipe disk PARTITION --drop-partition',
       'ichor apply: Talos recreates the volume',
     ];
+  if (node.isAlone === true && resetDropsPartitions(node.talos)) return THROUGH_BACKUP;
+
   const begin = node.isAlone === true ? ['talosctl -n NODE etcd snapshot db.snapshot'] : stepsBeforeReset(node);
   return [
     ...begin,
-    ...(resetDropsPartitions(node.talos) ? resetEphemeral(node) : dropFromMaintenance(node)),
+    ...(resetDropsPartitions(node.talos) ? RESET_EPHEMERAL : dropFromMaintenance(node)),
     ...stepsAfterReset(node),
   ];
 }
@@ -178,12 +183,10 @@ function stepsBeforeReset({ role, talos }: VolumeOwner): readonly string[] {
   return ['drain the node', ...quorumCheck, ...(role === 'controlplane' ? ['talosctl -n NODE etcd leave'] : [])];
 }
 
-function resetEphemeral({ isAlone = false }: VolumeOwner): readonly string[] {
-  return [
-    'talosctl -n NODE edit machineconfig --mode no-reboot, and give EPHEMERAL the limits that `ichor render` writes',
-    `talosctl -n NODE reset --graceful${isAlone ? '=false' : ''} --reboot --system-labels-to-wipe EPHEMERAL`,
-  ];
-}
+const RESET_EPHEMERAL = [
+  'talosctl -n NODE edit machineconfig --mode no-reboot, and give EPHEMERAL the settings that `ichor render` writes',
+  'talosctl -n NODE reset --graceful --reboot --system-labels-to-wipe EPHEMERAL',
+];
 
 /** Before 1.12 a wiped partition keeps its size. It must be dropped in maintenance mode, while it is unused. */
 function dropFromMaintenance({ isAlone = false }: VolumeOwner): readonly string[] {

@@ -1,5 +1,6 @@
 /** Plans the step that recreates a volume, on request or because it cannot be changed in place. */
 import { optional } from '../../base/record.ts';
+import { shellWord } from '../../base/shell-word.ts';
 import { resetDropsPartitions, type VolumeOwner } from '../../images/disks/volume-changes.ts';
 import { whyClusterNotReady } from '../../observe/facts/holds.ts';
 import type { NodeObservation, ObservedVolume } from '../../observe/facts/observation.ts';
@@ -131,14 +132,21 @@ function whyByHand(
     return `a reset by Talos ${talos} keeps the partition, so Ichor could not verify the wipe`;
   if (!resetDropsPartitions(talos))
     return `Talos ${talos} keeps the size of a partition that it resets, so the partition must be dropped in maintenance`;
-  if (ownerOf(work, talos).isAlone === true) return 'it is the only control plane, so no other node has a copy of etcd';
+  const reasons = need.change?.kind === 'destroys' ? need.change.reasons.join('; ') : '';
+  if (ownerOf(work, talos).isAlone === true)
+    return `${reasons}, but ${work.node.name} is the only control plane, so no other node has a copy of etcd`;
   const { cluster, observation } = work.draft.input;
   return whyClusterNotReady(cluster, observation);
 }
 
-function fillPlaceholders(line: string, { reached }: NodeObservation, { location, disk }: ObservedVolume): string {
+function fillPlaceholders(
+  line: string,
+  { node, reached }: NodeObservation,
+  { location, disk }: ObservedVolume,
+): string {
   const address = 'address' in reached ? reached.address : 'NODE';
   return line
+    .replace('reset NAME', `reset ${shellWord(node)}`)
     .replaceAll('-n NODE', `-n ${address}`)
     .replace('PARTITION', (location ?? 'PARTITION').replace('/dev/', ''))
     .replace(location === disk ? ' --drop-partition' : '', '');

@@ -134,7 +134,13 @@ function traitsOfRemake({ args }: RemakeStep): Traits {
 function obstacles({ node, args: { volume, blockedBy, procedure } }: RemakeStep): readonly Obstacle[] {
   if (blockedBy === undefined) return [];
   const message = `${volume} on ${node} is not recreated: ${blockedBy}`;
-  return [{ message, ...(procedure.length > 0 && { hint: `By hand: ${procedure.join(' · ')}` }) }];
+  return [{ message, ...(procedure.length > 0 && { hint: procedureText(procedure) }) }];
+}
+
+function procedureText(procedure: Texts): string {
+  if (!procedure.every((line) => line.startsWith('ichor '))) return `By hand: ${procedure.join(' · ')}`;
+
+  return `Run ${procedure.map((line) => `\`${line}\``).join(', then ')}. That keeps the cluster and the user volumes.`;
 }
 
 function refusal(step: RemakeStep): Judgement | undefined {
