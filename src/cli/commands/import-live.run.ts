@@ -33,6 +33,7 @@ import { samplesFor } from '../../spec/node-features.ts';
 import { SECRET, leavesOfDocument } from '../../talos/settings/shown.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { visibilityOf } from '../../talos/settings/table.ts';
+import { INSTALL_DISK } from '../../talos/settings/rows/storage.ts';
 import { settingAt } from '../../talos/settings/setting.ts';
 import { learnFormerSecrets } from '../../app/import/former-secrets.ts';
 
@@ -71,7 +72,9 @@ export async function runImportLive(
   const bundle = await sampleBundle(cluster.talos, this.random);
   const found = await differencesOf({ cluster, bundle, running });
   const chosen =
-    names.length === 0 ? found.filter(originatesOnNode) : names.map((name) => findDifferenceByName(found, name, node));
+    names.length === 0
+      ? found.filter(isImportedByDefault)
+      : names.map((name) => findDifferenceByName(found, name, node));
   const taken = chosen.filter(
     (difference) => !looksSecret(running, difference) && (names.length > 0 || isPublic(this, running, difference)),
   );
@@ -115,6 +118,11 @@ async function differencesOf({ cluster, bundle, running }: ComparisonInput): Pro
   const counts = (one: ConfigDifference): boolean =>
     one.isInert !== true || (isInlineManifestChange(one) && one.change === 'removed');
   return differences.filter((one) => counts(one) && one.effect?.kind !== 'installer');
+}
+
+/** The disk of a past install changes nothing on the node, and as a patch it would override the file's choice at the next one. */
+function isImportedByDefault(difference: ConfigDifference): boolean {
+  return originatesOnNode(difference) && !INSTALL_DISK.has(difference);
 }
 
 /** True if the file lacks the setting or leaves it at Talos' default. If the file sets another value, that is a pending change instead. */
