@@ -87,10 +87,10 @@ function commentFor(feed: Feed): string {
 /** A GitHub Actions workflow. `files` are cluster files, relative to the repository's root. */
 export function pullRequestWorkflow(files: readonly string[]): object {
   const steps = files.flatMap((file) => [
-    { name: `Check ${file}`, run: `ichor check --file ${shellWord(file)}` },
+    { name: `Check ${asText(file)}`, run: `ichor check --file ${asText(shellWord(file))}` },
     {
-      name: `Plan ${file}`,
-      run: `ichor plan --file ${shellWord(file)} --offline --since "origin/$GITHUB_BASE_REF" --output markdown >>"$GITHUB_STEP_SUMMARY" || [ $? -eq 2 ]`,
+      name: `Plan ${asText(file)}`,
+      run: `ichor plan --file ${asText(shellWord(file))} --offline --since "origin/$GITHUB_BASE_REF" --output markdown >>"$GITHUB_STEP_SUMMARY" || [ $? -eq 2 ]`,
     },
   ]);
   return {
@@ -114,4 +114,9 @@ export function pullRequestWorkflow(files: readonly string[]): object {
       },
     },
   };
+}
+
+/** GitHub evaluates `${{ … }}` in a step before the shell sees any quotes. This expression gives those three characters back. */
+function asText(text: string): string {
+  return text.replaceAll('${{', () => "${{ '${{' }}");
 }

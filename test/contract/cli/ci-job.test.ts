@@ -30,3 +30,10 @@ test('the exported workflow only checks and plans', () => {
 
   expect(commands).toEqual(['ichor check', 'ichor plan']);
 });
+
+test("GitHub evaluates no part of a file's name", () => {
+  const workflow = JSON.stringify(pullRequestWorkflow(['${{ github.actor }}.yaml']));
+
+  expect(workflow).not.toContain('${{ github.actor');
+  expect(workflow).toContain("ichor check --file '${{ '${{' }} github.actor }}.yaml'");
+});
