@@ -42,10 +42,20 @@ export function parseAftereffects(annotations: Readonly<Record<string, string>>)
   const known = written.entries.filter(isKnownEntry);
   const entries = known.map((one) => {
     const { from: _from, to: _to, ...withoutValues } = one;
-    return hasClearValues(one) ? withoutValues : one;
+    return { ...(hasClearValues(one) ? withoutValues : one), text: withoutCommands(one.text) };
   });
 
   return { bootId: written.bootId, entries, ...(known.some(hasClearValues) && { hasClearValues: true }) };
+}
+
+/**
+ * Whoever may annotate a Node can write this text, and the views offer what stands in backticks as a command of Ichor's. Ichor's own texts
+ * quote only a setting, with or without its value.
+ */
+function withoutCommands(sentence: string): string {
+  return sentence
+    .replaceAll(/\s+/g, ' ')
+    .replaceAll(/`[\w.-]+(?:: \w+)?`|`/g, (quoted) => (quoted === '`' ? "'" : quoted));
 }
 
 function readAnnotation(annotations: Readonly<Record<string, string>>): WrittenRecord | undefined {
