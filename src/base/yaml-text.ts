@@ -22,6 +22,8 @@ export const YAML_LIMITS = {
   levels: 200,
   /** The number of values that aliases (`*name`) may add. */
   aliasedValues: 200_000,
+  /** The number of values in a cluster file or a file of credentials. A cluster file with a thousand nodes has a tenth of that. */
+  values: 500_000,
 } as const;
 
 export type YamlOptions = ParseOptions & DocumentOptions & SchemaOptions;
@@ -35,6 +37,27 @@ export function readYamlDocument(text: string, options: YamlOptions = {}): Docum
 export function readYamlDocuments(text: string, options: YamlOptions = {}): readonly Document.Parsed[] {
   const documents = parseAllDocuments(text, { ...options, uniqueKeys: false });
   return [...documents].map((document) => withStructureErrors(document, options));
+}
+
+/**
+ * The limit that a file of settings exceeds, if any. The parser needs several hundred bytes for each value, so a list of some megabytes would
+ * exhaust the heap. The lexer keeps nothing, and counts a long text, such as a manifest, as one value.
+ */
+export function sizeMistake(text: string): { readonly message: string; readonly hint: string } | undefined {
+  if (text.length < YAML_LIMITS.values) return undefined;
+
+  let count = 0;
+  for (const token of new Lexer().lex(text)) {
+    if (token === CST.SCALAR || /^(?:["'[{*,]|[-?]$)/.test(token)) count += 1;
+    if (count <= YAML_LIMITS.values) continue;
+
+    const limit = YAML_LIMITS.values.toLocaleString('en');
+    return {
+      message: `has more than ${limit} YAML values, the limit for one file`,
+      hint: 'Is that the file you mean?',
+    };
+  }
+  return undefined;
 }
 
 /** Converts an error-free document, or one of its nodes, to plain values. An anchor may be used as often as `YAML_LIMITS` allows. */

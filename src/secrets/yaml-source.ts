@@ -1,8 +1,8 @@
 /** Parses YAML with source positions. Used for bundles, talosconfig, kubeconfig and SOPS files. */
-import { isAlias, isMap, isScalar, isSeq, LineCounter, type Document, type Node } from 'yaml';
+import { isAlias, isMap, isScalar, isSeq, LineCounter, type Document, type Node, type YAMLError } from 'yaml';
 import { IchorError, type SourcePosition } from '../base/errors.ts';
-import { explainBrokenYaml } from '../base/yaml-mistakes.ts';
-import { readYamlDocument } from '../base/yaml-text.ts';
+import { describeYamlError, explainBrokenYaml, type Mistake } from '../base/yaml-mistakes.ts';
+import { readYamlDocument, sizeMistake } from '../base/yaml-text.ts';
 
 export interface YamlSource {
   readonly file: string;
@@ -12,12 +12,16 @@ export interface YamlSource {
 
 /** Parses exactly one document. Errors never quote the text, which may contain secrets. */
 export function readYaml(text: string, file: string): YamlSource {
+  const tooLarge = sizeMistake(text);
+  if (tooLarge !== undefined)
+    throw new IchorError('invalid-input', `${file} ${tooLarge.message}`, { hint: tooLarge.hint });
+
   const lines = new LineCounter();
   const document = readYamlDocument(text, { lineCounter: lines, intAsBigInt: false });
   const [first] = document.errors;
   if (first !== undefined) {
     const { line, col } = lines.linePos(first.pos[0]);
-    const mistake = first.code === 'MULTIPLE_DOCS' ? undefined : explainBrokenYaml(text, line);
+    const mistake = mistakeOf(text, first, line);
     if (mistake !== undefined) {
       const where = { file, line: mistake.line, column: mistake.column };
       throw new IchorError('invalid-input', mistake.message, { where, hint: mistake.hint });
@@ -35,6 +39,13 @@ export function readYaml(text: string, file: string): YamlSource {
     );
   }
   return { file, document, lines };
+}
+
+/** The parser's own messages may quote the text. Those of the limits are Ichor's, and do not. */
+function mistakeOf(text: string, error: YAMLError, line: number): Mistake | undefined {
+  if (error.code === 'RESOURCE_EXHAUSTION') return describeYamlError(text, error);
+
+  return error.code === 'MULTIPLE_DOCS' ? undefined : explainBrokenYaml(text, line);
 }
 
 /** The source position of a key path, or of its nearest existing parent. */

@@ -3,7 +3,7 @@ import { LineCounter, isAlias, isCollection, isMap, isNode, isPair, isScalar, is
 import type { Document, Node, Pair, YAMLMap, YAMLSeq } from 'yaml';
 import type { SourcePosition } from '../base/errors.ts';
 import { describeYamlError } from '../base/yaml-mistakes.ts';
-import { OCTAL, plainYaml, readYamlDocument } from '../base/yaml-text.ts';
+import { OCTAL, plainYaml, readYamlDocument, sizeMistake } from '../base/yaml-text.ts';
 import { byRule } from '../reference/rules/rules.ts';
 import type { Finding } from './finding.ts';
 import type { Layer, Origin, WrittenPatch } from './model.ts';
@@ -35,6 +35,12 @@ interface ParseContext {
 
 /** `outer` is the layer of everything in the file outside of `classes` and `nodes`. */
 export function parseTree(file: string, text: string, outer: Layer): ParsedFile {
+  const tooLarge = sizeMistake(text);
+  if (tooLarge !== undefined) {
+    const where = { file, line: 1, column: 1 };
+    return { findings: [{ ...byRule('yaml-syntax'), ...tooLarge, message: `${file} ${tooLarge.message}`, where }] };
+  }
+
   const lines = new LineCounter();
   const document = readYamlDocument(text, {
     lineCounter: lines,
