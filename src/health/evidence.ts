@@ -370,6 +370,8 @@ export interface TroubledPod {
   /** `ImagePullBackOff`, `CrashLoopBackOff`, `OOMKilled`, `Unschedulable`, `ContainerCreating` … */
   readonly reason: string;
   readonly unreadyMs?: number;
+  /** The one host name that a pod without a node selects. */
+  readonly selectedNode?: string;
   /** Messages from the pod's status and events, plus the log tail for system pods. */
   readonly messages: readonly string[];
 }

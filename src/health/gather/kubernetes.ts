@@ -1,7 +1,7 @@
 /** Reads failing pods, warning events and exhausted disruption budgets from Kubernetes. */
 import { optional } from '../../base/record.ts';
 import type { LiveObject } from '../../kubernetes/port.ts';
-import { listAt, textAt, valueAt } from '../../talos/effective/accessors.ts';
+import { listAt, textAt, textsAt, valueAt } from '../../talos/effective/accessors.ts';
 import type { KubernetesEvidence, LogLine, TroubledPod, WarningEvent } from '../evidence.ts';
 import { isSystem, STARTING_MS } from '../object-facts.ts';
 import type { List, Plural } from './lists.ts';
@@ -82,9 +82,25 @@ export function toTroubledPod(
     name,
     ...(since > 0 && { unreadyMs: now - since }),
     ...optional('node', textAt(pod, 'spec', 'nodeName')),
+    ...(reason === 'Unschedulable' && optional('selectedNode', selectedNodeOf(pod))),
     reason,
     messages,
   };
+}
+
+const HOSTNAME_LABEL = 'kubernetes.io/hostname';
+
+/** The host name in the pod's `nodeSelector`, or the only one that its required affinity allows. */
+function selectedNodeOf(pod: LiveObject): string | undefined {
+  const affinity = valueAt(pod, 'spec', 'affinity', 'nodeAffinity', 'requiredDuringSchedulingIgnoredDuringExecution');
+  const [term, ...alternatives] = listAt(affinity, 'nodeSelectorTerms');
+  const byName = listAt(term, 'matchExpressions').find(
+    (one) => textAt(one, 'key') === HOSTNAME_LABEL && textAt(one, 'operator') === 'In',
+  );
+  const [name, ...others] = textsAt(byName, 'values');
+  const ofAffinity = alternatives.length + others.length === 0 ? name : undefined;
+
+  return textAt(pod, 'spec', 'nodeSelector', HOSTNAME_LABEL) ?? ofAffinity;
 }
 
 /** True if the pod has passed the stage that the event is about. `reasons` are those of its containers' states. */

@@ -27,6 +27,7 @@ import {
   type Change,
 } from '../../../test/support/doctor-evidence.ts';
 import { diagnose } from '../diagnose.ts';
+import { toTroubledPod } from '../gather/kubernetes.ts';
 import { matcherOf, COMPONENTS } from '../rule.ts';
 import { RULES } from './all.ts';
 import { CLUSTER_SERVICE_CASES } from '../../../test/support/cluster-service-cases.ts';
@@ -495,6 +496,29 @@ test('failed lookups of the probe are a consequence of a host resolver that Core
   expect(diagnose(evidenceWith(hostDnsTimeout(0, true), cluster({ probe })))).toMatchObject([
     { rule: 'coredns-host-dns', consequences: [{ rule: 'upstream-dns-fails' }] },
   ]);
+});
+
+const HOSTNAME = 'kubernetes.io/hostname';
+const requiring = (...values: string[]) => {
+  const nodeSelectorTerms = [{ matchExpressions: [{ key: HOSTNAME, operator: 'In', values }] }];
+  return { affinity: { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms } } } };
+};
+
+test.each([
+  [{ nodeSelector: { [HOSTNAME]: 'w-9' } }, 'A pod selects the Node w-9, which does not exist'],
+  [requiring('w-9'), 'A pod selects the Node w-9, which does not exist'],
+  [requiring('w-9', 'cp-1'), 'A pod cannot be scheduled on any node'],
+  [{ nodeSelector: { [HOSTNAME]: 'cp-1', gpu: 'yes' } }, 'A pod cannot be scheduled on any node'],
+])('a pod that waits with %j is reported as: %s', (spec, message) => {
+  const why = "0/3 nodes are available: 3 node(s) didn't match Pod's node affinity/selector.";
+  const conditions = [{ type: 'PodScheduled', status: 'False', reason: 'Unschedulable', message: why }];
+  const metadata = { name: 'web', namespace: 'default', uid: '1', resourceVersion: '1' };
+  const live = { apiVersion: 'v1', kind: 'Pod', metadata, spec, status: { phase: 'Pending', conditions } };
+  const nodes = [{ name: 'cp-1', conditions: [], allocatable: {} }];
+
+  const problems = diagnose(evidenceWith(kube({ nodes, pods: [toTroubledPod(live, [], NOW)] })));
+
+  expect(problems).toMatchObject([{ rule: 'pod-unschedulable', message }]);
 });
 
 test('no rule fires on a healthy cluster', () => {

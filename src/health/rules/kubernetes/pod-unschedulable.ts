@@ -1,6 +1,6 @@
 import type { Rule, Detection } from '../../rule.ts';
 import { namesOf, onPods, OWN_FAULT } from '../../search.ts';
-import type { Evidence } from '../../evidence.ts';
+import type { Evidence, TroubledPod } from '../../evidence.ts';
 import { conditional, inspect } from '../../remedy.ts';
 import { taintSettings, WORKLOAD_OBJECTS } from '../settings.ts';
 import { isFaultTaint } from '../../object-facts.ts';
@@ -23,11 +23,35 @@ export const podUnschedulable: Rule = {
     ". Otherwise lower the pod's requests.",
   ],
   texts: { other: ['nodes are available'] },
-  find: (evidence) =>
-    onPods(({ reason, messages }) => (reason === 'Unschedulable' ? messages : []))(evidence, () => true).map(
-      (seen) => ({ ...seen, involves: namesOf(evidence.nodes), ...withCause(seen), ...withTaints(seen, evidence) }),
-    ),
+  find(evidence) {
+    const unscheduled = onPods(
+      ({ reason, messages }) => (reason === 'Unschedulable' ? messages : []),
+      (pod) => withMissingNode(pod, evidence),
+    );
+
+    return unscheduled(evidence, () => true).map((seen) => ({
+      ...seen,
+      involves: namesOf(evidence.nodes),
+      ...(seen.remedy === undefined && { ...withCause(seen), ...withTaints(seen, evidence) }),
+    }));
+  },
 };
+
+/** Without a cluster file, such a pod may be the only trace of a machine whose Node was deleted. */
+function withMissingNode({ selectedNode }: TroubledPod, { kubernetes }: Evidence): Partial<Detection> {
+  // The label has the short host name, also where the Node is registered under the full one.
+  const hostOf = (name: string): string => name.replace(/\..*/, '');
+  if (
+    selectedNode === undefined ||
+    kubernetes?.nodes.some(({ name }) => hostOf(name) === hostOf(selectedNode)) !== false
+  )
+    return {};
+
+  return {
+    message: `A pod selects the Node ${selectedNode}, which does not exist`,
+    remedy: `If the machine ${selectedNode} still runs, restart its kubelet, which then registers the Node again. If it is gone for good, correct the \`nodeSelector\` or the affinity of the pod.`,
+  };
+}
 
 /** More nodes do not help a pod that waits for a volume or for a certain node. */
 function withCause({ evidence }: Detection): Partial<Detection> {
