@@ -137,7 +137,10 @@ describe('a medium of Talos 1.13', () => {
     ],
   ])('keeps %s in the old form while the installed Talos waits for its config', async (_, node) => {
     const world = await operatorWorld(file(`talos: v1.14.7, w: null, cp: { ${node} }`), {
-      machine: booting('v1.13.9'),
+      machine: (machine) => ({
+        ...booting('v1.13.9')(machine),
+        addresses: machine.addresses.map((lease) => ({ ...lease, kind: 'dhcp', ip: '10.0.4.250' })),
+      }),
     });
     const waitsAt = new Set<string>();
     world.simulation.onChange(() => {
