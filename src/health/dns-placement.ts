@@ -1,9 +1,9 @@
 /** Reads where the cluster's DNS pods run, and judges whether they depend on a single node. */
+import { schedulingNode } from '../kubernetes/drain/load.ts';
+import { mayRunOn } from '../kubernetes/drain/placement.ts';
 import { placedPod } from '../kubernetes/drain/pods.ts';
-import { barrierFor, barriersOf } from '../kubernetes/drain/taints.ts';
-import { selects } from '../kubernetes/label-selector.ts';
-import { isTrue, type KubernetesNode, type LiveObject, type ObjectServer } from '../kubernetes/port.ts';
-import { listAt, mapAt } from '../talos/effective/accessors.ts';
+import type { KubernetesNode, LiveObject, ObjectServer } from '../kubernetes/port.ts';
+import { mapAt } from '../talos/effective/accessors.ts';
 
 export interface DnsPod {
   readonly name: string;
@@ -43,9 +43,9 @@ export async function readDnsPlacement(
     return controller?.name === deployment && endsBy === undefined && phase !== 'Failed' && phase !== 'Succeeded';
   });
   const pods = live.map(placedPod).map(({ name, uid, node, isReady }) => ({ name, uid, node, isReady }));
-  const free = nodes.filter(
-    (one) => pods.every(({ node }) => node !== one.name) && live.every((pod) => mayRunOn(pod, one)),
-  );
+  const free = nodes
+    .map(schedulingNode)
+    .filter((one) => one.isOpen && live.map(placedPod).every((pod) => pod.node !== one.name && mayRunOn(pod, one)));
   return { namespace, pods, freeNodes: free.map(({ name }) => name) };
 }
 
@@ -56,19 +56,4 @@ export async function readDnsPlacement(
 export function podToMove({ pods, freeNodes }: DnsPlacement): DnsPod | undefined {
   const areTogether = pods.every(({ node, isReady }) => isReady && node === pods[0]?.node);
   return areTogether && freeNodes.length > 0 ? pods[1] : undefined;
-}
-
-const AFFINITY = ['spec', 'affinity', 'nodeAffinity', 'requiredDuringSchedulingIgnoredDuringExecution'];
-
-function mayRunOn(pod: LiveObject, node: KubernetesNode): boolean {
-  const placed = placedPod(pod);
-  const labelled = { ...pod, metadata: { ...pod.metadata, labels: node.labels } };
-  const terms = listAt(pod, ...AFFINITY, 'nodeSelectorTerms');
-  return (
-    isTrue(node.conditions, 'Ready') &&
-    barrierFor(placed, barriersOf(node)) === undefined &&
-    placed.pinnedTo?.includes(node.name) !== false &&
-    selects({ matchLabels: placed.nodeSelector }, labelled) &&
-    (terms.length === 0 || terms.some((term) => selects(term, labelled)))
-  );
 }

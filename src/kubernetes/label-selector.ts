@@ -1,10 +1,13 @@
 /** Evaluates a LabelSelector. */
 import { fieldsOf, listField } from '../base/record.ts';
 import { map, objects, text } from './objects.ts';
-import type { LiveObject } from './port.ts';
+
+interface Labelled {
+  readonly metadata: { readonly labels?: Readonly<Record<string, string>> | undefined };
+}
 
 /** An empty or absent selector selects everything. */
-export function selects(selector: unknown, { metadata: { labels = {} } }: LiveObject): boolean {
+export function selects(selector: unknown, { metadata: { labels = {} } }: Labelled): boolean {
   const fields = fieldsOf(selector);
   return (
     Object.entries(map(fields, 'matchLabels')).every(([key, value]) => labels[key] === value) &&

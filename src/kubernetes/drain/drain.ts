@@ -16,6 +16,8 @@ export interface DrainContext {
   readonly signal: AbortSignal;
   /** The Node is not Ready, so its kubelet may never stop the evicted pods. They get their grace period, and then stop with the node. */
   readonly isNotReady?: boolean;
+  /** The uids of the pods to evict, if the others are to stay. */
+  readonly only?: ReadonlySet<string>;
   report(message: string): void;
 }
 
@@ -71,13 +73,14 @@ type PodListing =
   | { readonly kind: 'unread'; readonly why: string };
 
 /** Tolerates errors, since the API server's control plane may just have gone down. */
-async function podsOn(node: string, { objects, signal }: DrainContext): Promise<PodListing> {
+async function podsOn(node: string, { objects, only, signal }: DrainContext): Promise<PodListing> {
   const server = objects();
   if (server === undefined) return { kind: 'unread', why: 'no API server answers' };
   try {
     const selection = { apiVersion: 'v1', plural: 'pods', fieldSelector: `spec.nodeName=${node}` };
     const pods = await server.list(selection, { signal, timeoutMs: 30_000 });
-    return { kind: 'read', leaving: pods.map(placedPod).filter(needsEviction) };
+    const leaving = pods.map(placedPod).filter((pod) => needsEviction(pod) && only?.has(pod.uid) !== false);
+    return { kind: 'read', leaving };
   } catch (reason) {
     signal.throwIfAborted();
     return { kind: 'unread', why: messageOf(reason) };

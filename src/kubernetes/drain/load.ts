@@ -9,6 +9,7 @@ import {
 } from '../port.ts';
 import { budgetOf } from './budgets.ts';
 import { longhornDisks, replicaPlaces, replicatedVolumes } from './longhorn.ts';
+import { drainScope, hasPeer, type DrainScope, type SchedulingNode } from './placement.ts';
 import { cleanPath, placedPod } from './pods.ts';
 import type { ClusterLoad } from './preview.ts';
 import { quantity } from './requests.ts';
@@ -34,6 +35,30 @@ export async function readLoad(
   return loadOf(nodes, { pods, budgets, volumes, longhorn, replicas, longhornNodes });
 }
 
+/** Reads which pods a drain of the node evicts now. A whole drain finds its pods by itself, so the cluster's pods are not read for it. */
+export async function readDrainScope(
+  session: Pick<KubernetesSession, 'nodes' | 'objects'>,
+  node: string,
+  options: KubernetesCallOptions,
+): Promise<DrainScope | { readonly kind: 'whole' }> {
+  const nodes = (await session.nodes(options)).map(schedulingNode);
+
+  return hasPeer(node, nodes) ? { kind: 'whole' } : drainScope(node, await readLoad(session, options));
+}
+
+export function schedulingNode(node: KubernetesNode): SchedulingNode {
+  const { name, labels, conditions, unschedulable, taints, allocatable } = node;
+
+  return {
+    name,
+    labels,
+    isOpen: isTrue(conditions, 'Ready') && !unschedulable,
+    isCordoned: unschedulable,
+    taints,
+    room: { cpu: quantity(allocatable['cpu']), memory: quantity(allocatable['memory']) },
+  };
+}
+
 type LoadObjects = Readonly<
   Record<'pods' | 'budgets' | 'volumes' | 'longhorn' | 'replicas' | 'longhornNodes', readonly LiveObject[]>
 >;
@@ -50,14 +75,7 @@ export function loadOf(
   return {
     pods: pods.map(placedPod),
     budgets: budgets.map(budgetOf),
-    nodes: nodes.map(({ name, labels, conditions, unschedulable, taints, allocatable }) => ({
-      name,
-      labels,
-      isOpen: isTrue(conditions, 'Ready') && !unschedulable,
-      isCordoned: unschedulable,
-      taints,
-      room: { cpu: quantity(allocatable['cpu']), memory: quantity(allocatable['memory']) },
-    })),
+    nodes: nodes.map(schedulingNode),
     localClaims: new Map(local.map((one) => [one.claim, nodeOf(one)])),
     replicated,
     longhornDisks: disks,

@@ -35,6 +35,10 @@ export interface PlacedPod {
   readonly nodeSelector: Readonly<Record<string, string>>;
   /** The only Nodes that may run the pod, if its spec names them. */
   readonly pinnedTo?: readonly string[];
+  /** The alternatives of its required node affinity, if it has one. */
+  readonly nodeAffinityTerms?: readonly Fields[];
+  /** The terms of its required pod anti-affinity, if it has one. */
+  readonly antiAffinityTerms?: readonly Fields[];
   readonly tolerations: readonly Toleration[];
 }
 
@@ -92,11 +96,25 @@ export function placedPod(pod: LiveObject): PlacedPod {
       ),
     ),
     ...optional('pinnedTo', pinnedNodes(pod, owner && text(owner, 'kind'))),
+    ...affinityOf(spec),
     tolerations: objects(spec['tolerations']),
   };
 }
 
 type Fields = ReturnType<typeof map>;
+
+const REQUIRED = 'requiredDuringSchedulingIgnoredDuringExecution';
+
+function affinityOf(spec: Fields): Pick<PlacedPod, 'nodeAffinityTerms' | 'antiAffinityTerms'> {
+  const affinity = map(spec, 'affinity');
+  const nodeAffinityTerms = objects(map(map(affinity, 'nodeAffinity'), REQUIRED)['nodeSelectorTerms']);
+  const antiAffinityTerms = objects(map(affinity, 'podAntiAffinity')[REQUIRED]);
+
+  return {
+    ...(nodeAffinityTerms.length > 0 && { nodeAffinityTerms }),
+    ...(antiAffinityTerms.length > 0 && { antiAffinityTerms }),
+  };
+}
 
 /** The sub-paths by which the containers mount a volume, or only the empty one if they may reach all of it. */
 function mountedFolders(spec: Fields, volume: string | undefined): readonly string[] {

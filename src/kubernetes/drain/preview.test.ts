@@ -288,3 +288,32 @@ test.each<readonly [string, PlacedPod, readonly Budget[], boolean]>([
 
   expect(remarks.some(({ isFinal }) => isFinal)).toBe(expected);
 });
+
+describe('the only worker, beside a tainted control plane', () => {
+  const HOSTNAME = 'kubernetes.io/hostname';
+  const REQUIRED = 'requiredDuringSchedulingIgnoredDuringExecution';
+  const controlPlane = { ...node('b'), labels: { [HOSTNAME]: 'b' }, taints: [{ key: 'cp', effect: 'NoSchedule' }] };
+  const tolerations = [{ key: 'cp', operator: 'Exists' }];
+  const onSsd = { nodeSelectorTerms: [{ matchExpressions: [{ key: 'ssd', operator: 'Exists' }] }] };
+  const apart = [{ topologyKey: HOSTNAME, labelSelector: { matchLabels: { app: 'web' } } }];
+  const tolerant = (spec = {}, memory = '1Gi'): PlacedPod => pod('1', { memory, spec: { tolerations, ...spec } });
+
+  test.each([
+    ['a toleration', 'budget', tolerant()],
+    ['no toleration', 'outage', here],
+    ['a node affinity', 'outage', tolerant({ affinity: { nodeAffinity: { [REQUIRED]: onSsd } } })],
+    ['an anti-affinity to its twin', 'outage', tolerant({ affinity: { podAntiAffinity: { [REQUIRED]: apart } } })],
+    ['a local volume', 'outage', tolerant({ volumes: [{ persistentVolumeClaim: { claimName: 'data' } }] })],
+    ['too large a request', 'outage', tolerant({}, '8Gi')],
+    ['a task on its node', 'outage', { ...tolerant(), controller: { kind: 'InstanceManager', name: 'm', uid: 'm' } }],
+  ])('a pod with %s, whose budget allows no eviction, gets a remark of the kind %s', (_, kind, own) => {
+    const remarks = previewDrain('a', {
+      pods: [own, there],
+      nodes: [node('a'), controlPlane],
+      budgets: [budget({ expectedPods: 2, desiredHealthy: 2, currentHealthy: 2, disruptionsAllowed: 0 })],
+      localClaims: new Map([['n/data', 'a']]),
+    });
+
+    expect(remarks).toMatchObject([{ kind, blocks: kind === 'budget' }]);
+  });
+});

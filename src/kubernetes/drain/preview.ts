@@ -3,16 +3,12 @@ import { plural } from '../../base/plural.ts';
 import { budgetName, budgetSelectsPod, budgetApplies, type Budget } from './budgets.ts';
 import type { LonghornDisk, ReplicaPlace, ReplicatedVolume } from './longhorn.ts';
 import { holdsForGood, operatorOf, type BudgetOperator } from './operator-budgets.ts';
-import { needsEviction, podName, stopsWithNode, type PlacedPod } from './pods.ts';
-import type { Requests } from './requests.ts';
-import { barrierFor, barriersOf, barrierText, type Taint } from './taints.ts';
+import { drainScope, unschedulableElsewhere, type Placement } from './placement.ts';
+import { podName, stopsWithNode, type PlacedPod } from './pods.ts';
+import { barrierFor, barriersOf, barrierText } from './taints.ts';
 
-export interface ClusterLoad {
-  readonly pods: readonly PlacedPod[];
+export interface ClusterLoad extends Placement {
   readonly budgets: readonly Budget[];
-  readonly nodes: readonly SchedulingNode[];
-  /** Maps `namespace/claim` to its node, for node-local volumes. */
-  readonly localClaims: ReadonlyMap<string, string>;
   /** Maps `namespace/claim` to the local volume's directory, if known. */
   readonly claimPaths?: ReadonlyMap<string, string>;
   readonly replicated?: readonly ReplicatedVolume[];
@@ -25,18 +21,8 @@ export function claimsOn(node: string | undefined, { localClaims }: ClusterLoad)
   return [...localClaims].flatMap(([claim, host]) => (host === node ? claim : []));
 }
 
-export interface SchedulingNode {
-  readonly name: string;
-  readonly labels: Readonly<Record<string, string>>;
-  /** Ready and not cordoned. */
-  readonly isOpen: boolean;
-  readonly isCordoned?: boolean;
-  readonly taints: readonly Taint[];
-  readonly room: Requests;
-}
-
 export interface DrainRemark {
-  readonly kind: 'budget' | 'finalizer' | 'no-room' | 'no-replica' | 'local-data';
+  readonly kind: 'budget' | 'finalizer' | 'no-room' | 'no-replica' | 'local-data' | 'outage';
   /** True if the user should act first, because the drain would hang or data is at risk. */
   readonly blocks: boolean;
   /** True if no wait lets the drain succeed. */
@@ -61,7 +47,7 @@ export function previewDrain(
   load: ClusterLoad,
   { without = new Set(), isForGood = false, renamedTo, addonWorkloads = new Set() }: DrainPreviewOptions = {},
 ): readonly DrainRemark[] {
-  const leaving = load.pods.filter((pod) => pod.node === node && needsEviction(pod));
+  const { kind, leaving } = drainScope(node, load);
   const unplaceable = unschedulableElsewhere(node, leaving, load);
   const stranded = strandedByRename(node, renamedTo, load);
   const returning = (pods: readonly PlacedPod[]) => pods.filter((pod) => !stranded.includes(pod));
@@ -71,6 +57,8 @@ export function previewDrain(
     isOfAddon(pod) &&
     !load.pods.some((other) => other !== pod && other.controller?.uid === pod.controller?.uid && stopsWithNode(other));
   const budgets = load.budgets.filter((budget) => !without.has(budgetName(budget)));
+  const staying = load.pods.filter((pod) => pod.node === node && stopsWithNode(pod) && !leaving.includes(pod));
+
   return [
     ...overlappingBudgetRemarks(leaving, budgets),
     ...budgets.flatMap((budget) => budgetRemark(budget, leaving, { node, unplaceable, load }) ?? []),
@@ -84,14 +72,16 @@ export function previewDrain(
       returning(leaving).filter((pod) => !isSingleByDesign(pod)),
       load.pods,
     ),
-    ...unmanagedRemarks(node, load.pods),
+    ...(kind === 'whole'
+      ? unmanagedRemarks(staying)
+      : outageRemarks(returning(staying), load.budgets, kind === 'partial')),
     ...dataRemarks(leaving.filter((pod) => !isOfAddon(pod))),
     ...hostPathRemarks(leaving),
   ];
 }
 
 /** The node's pods that cannot return to it under its new name: by a local volume, or by a pin that their workload has not moved yet. */
-export function strandedByRename(from: string, to: string | undefined, load: ClusterLoad): readonly PlacedPod[] {
+function strandedByRename(from: string, to: string | undefined, load: ClusterLoad): readonly PlacedPod[] {
   if (to === undefined) return [];
   const claims = claimsOn(from, load);
   const remaining = new Set([to, ...load.nodes.flatMap(({ name }) => (name === from ? [] : name))]);
@@ -107,7 +97,7 @@ export function strandedByRename(from: string, to: string | undefined, load: Clu
   );
 }
 
-export function strandedRemarks(from: string, pods: readonly PlacedPod[]): readonly DrainRemark[] {
+function strandedRemarks(from: string, pods: readonly PlacedPod[]): readonly DrainRemark[] {
   if (pods.length === 0) return [];
   const [is, stays] = [plural(pods.length, 'is', 'are'), plural(pods.length, 'stays', 'stay')];
   return [remark('no-room', `${namesOf(pods)} ${is} bound to the name ${from}, and ${stays} down after the rename`)];
@@ -127,13 +117,13 @@ function overlappingBudgetRemarks(leaving: readonly PlacedPod[], budgets: readon
   });
 }
 
-interface DrainScope {
+interface Evictions {
   readonly node: string;
   readonly unplaceable: readonly PlacedPod[];
   readonly load: ClusterLoad;
 }
 
-function budgetRemark(budget: Budget, leaving: readonly PlacedPod[], scope: DrainScope): DrainRemark | undefined {
+function budgetRemark(budget: Budget, leaving: readonly PlacedPod[], scope: Evictions): DrainRemark | undefined {
   const { unplaceable, load } = scope;
   const covered = leaving.filter((pod) => budgetSelectsPod(budget, pod) && budgetApplies(budget, pod));
   if (covered.length === 0) return undefined;
@@ -173,7 +163,7 @@ function operatorRemark(
   name: string,
   operator: BudgetOperator,
   leaving: readonly PlacedPod[],
-  { node, load: { pods, nodes, replicated = [] } }: DrainScope,
+  { node, load: { pods, nodes, replicated = [] } }: Evictions,
 ): DrainRemark {
   const open = new Set(nodes.flatMap((other) => (other.isOpen && other.name !== node ? other.name : [])));
   const elsewhere = pods.filter((pod) => pod.isReady && open.has(pod.node ?? ''));
@@ -234,47 +224,6 @@ function finalizerRemarks(leaving: readonly PlacedPod[]): readonly DrainRemark[]
   );
 }
 
-/** The evicted pods that fit on no other node, largest first. */
-function unschedulableElsewhere(node: string, leaving: readonly PlacedPod[], load: ClusterLoad): readonly PlacedPod[] {
-  const others = load.nodes.filter(({ name, isOpen }) => isOpen && name !== node);
-  const free = new Map(others.map((other) => [other.name, roomLeft(other, load.pods)]));
-  const largestFirst = leaving.toSorted(
-    (one, other) => other.requests.memory - one.requests.memory || other.requests.cpu - one.requests.cpu,
-  );
-  return largestFirst.filter((pod) => {
-    const place = others.find(({ name, ...rest }) => {
-      const room = free.get(name);
-      return (
-        room !== undefined &&
-        mayRunOn(pod, { name, ...rest }, load.localClaims) &&
-        pod.requests.cpu <= room.cpu &&
-        pod.requests.memory <= room.memory
-      );
-    });
-    const room = place === undefined ? undefined : free.get(place.name);
-    if (place === undefined || room === undefined) return true;
-    free.set(place.name, { cpu: room.cpu - pod.requests.cpu, memory: room.memory - pod.requests.memory });
-    return false;
-  });
-}
-
-function roomLeft({ name, room }: SchedulingNode, pods: readonly PlacedPod[]): Requests {
-  const there = pods.filter((pod) => pod.node === name && pod.phase !== 'Succeeded' && pod.phase !== 'Failed');
-  return {
-    cpu: there.reduce((left, { requests }) => left - requests.cpu, room.cpu),
-    memory: there.reduce((left, { requests }) => left - requests.memory, room.memory),
-  };
-}
-
-function mayRunOn(pod: PlacedPod, node: SchedulingNode, localClaims: ReadonlyMap<string, string>): boolean {
-  const hosts = pod.claims.flatMap((claim) => localClaims.get(`${pod.namespace}/${claim}`) ?? []);
-  return (
-    hosts.every((host) => host === node.name) &&
-    Object.entries(pod.nodeSelector).every(([key, value]) => node.labels[key] === value) &&
-    barrierFor(pod, node.taints) === undefined
-  );
-}
-
 function placementRemarks(
   leaving: readonly PlacedPod[],
   unplaceable: readonly PlacedPod[],
@@ -328,8 +277,29 @@ function replicaRemarks(
       ];
 }
 
-function unmanagedRemarks(node: string, pods: readonly PlacedPod[]): readonly DrainRemark[] {
-  const unmanaged = pods.filter((pod) => pod.node === node && stopsWithNode(pod) && pod.controller === undefined);
+/** Reports the pods that stop with their node. Without an eviction, their budgets are not enforced. */
+function outageRemarks(
+  staying: readonly PlacedPod[],
+  budgets: readonly Budget[],
+  doOthersMove: boolean,
+): readonly DrainRemark[] {
+  if (staying.length === 0) return [];
+
+  const returning = staying.filter(({ controller }) => controller !== undefined);
+  const lost = staying.filter(({ controller }) => controller === undefined);
+  const fates = [
+    ...(returning.length === 0 ? [] : [`they are down until it is back: ${namesOf(returning)}`]),
+    ...(lost.length === 0 ? [] : [`those without a controller are lost: ${namesOf(lost)}`]),
+  ];
+
+  const broken = budgets.filter((budget) => staying.some((pod) => budgetSelectsPod(budget, pod))).map(budgetName);
+  const unenforced = broken.length === 0 ? '' : `. These budgets are not enforced: ${broken.join(', ')}`;
+  const cause = doOthersMove ? 'some of its pods cannot move to another node' : 'no other node can take its pods';
+
+  return [remark('outage', `${cause}, so ${fates.join('; ')}${unenforced}`)];
+}
+
+function unmanagedRemarks(unmanaged: readonly PlacedPod[]): readonly DrainRemark[] {
   if (unmanaged.length === 0) return [];
   const verb = plural(unmanaged.length, 'is', 'are');
   return [

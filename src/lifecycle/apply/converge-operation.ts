@@ -41,12 +41,12 @@ import { endBeforeTransport, powersClusterOff, refusePartialMove } from './move-
 import { validateOnNodes } from './node-validation.ts';
 import { planCluster } from './planner.ts';
 import { confirmText, consentTokens } from '../core/consent/consent.ts';
-import { noteNewCluster, withKubeconfigHint } from './new-cluster-note.ts';
+import { isNewCluster, noteNewCluster, withKubeconfigHint } from './new-cluster-note.ts';
 import { withStayingSettings } from './staying-settings.ts';
 import { lacksSeveralConsents, openConsentTokens } from '../core/plan/open-consents.ts';
 import { withLaterConsents } from './later-consents.ts';
 import { withWhatStays } from './what-stays.ts';
-import { spreadDns } from './spread-dns.ts';
+import { mayHaveGatheredDns, spreadDns } from '../core/runner/spread-dns.ts';
 import { asWritten } from '../../observe/machine-config/as-written.ts';
 import { hasUndecidedFailure } from '../../health/failing-controllers.ts';
 import { isObstacle } from '../../health/run-causes.ts';
@@ -103,7 +103,8 @@ export function converge({ nodes, rebuilds }: ConvergeWork = {}): Operation {
         ...(applications.length > 0 && { applications }),
       };
       if ([0, ERROR_CODES['changes-pending'].exit].includes(ending.exit)) {
-        await spreadDns(run);
+        // The run that finishes a new cluster may have had no step that tells the runner to do this.
+        if (!mayHaveGatheredDns(run) && (await isNewCluster(run))) await spreadDns(run);
         await endRebuild(run, { nodes, rebuilds });
       }
       return withKubeconfigHint(run, withCheckoutBehind(run, withRebootForGrowth(run, withFailedProbe(run, ending))));

@@ -37,18 +37,6 @@ export function hasOtherNodes({ kubernetes }: Observation): boolean {
   return (valueOf(kubernetes)?.nodes.length ?? 0) > 1;
 }
 
-/** Whether another node can take this node's pods: it is Ready, not cordoned, and has no additional taints. */
-export function hasNodeForPodsOf(node: KubernetesNodeObservation, { kubernetes }: Observation): boolean {
-  const tolerated = new Set(node.taints);
-  return (valueOf(kubernetes)?.nodes ?? []).some(
-    (other) =>
-      other.name !== node.name &&
-      other.ready &&
-      other.schedulable &&
-      (other.taints ?? []).every((taint) => tolerated.has(taint)),
-  );
-}
-
 /** NotReady Nodes that match no node in the cluster file. They still count, since removing a dead node from the file does not fix it. */
 export function deadUnnamedNodes(cluster: Fleet, { kubernetes, nodes: seen }: Observation): readonly string[] {
   const all = valueOf(kubernetes)?.nodes ?? [];

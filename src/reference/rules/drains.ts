@@ -39,7 +39,7 @@ export const DRAIN_RULES = {
   ],
   'drain-outage': [
     'notice',
-    'No other node can take the pods, so they are down until the node is back.',
+    'No other node can take these pods, so they are down until the node is back.',
     'Nothing to do.',
   ],
   'drain-storage': [

@@ -42,6 +42,7 @@ import {
 } from './settings.ts';
 import { stagedConfig } from './staged.ts';
 import { storageReboots } from './storage-reboots.ts';
+import { toleratedDrain } from './tolerated-drain.ts';
 import { abandonedRotation, outdatedBundle } from './two-checkouts.ts';
 import { kubernetesUpgrade, rewrite } from './upgrades.ts';
 import { vmInstall, vmDestroy, vmNetboot, vmRebuild } from './vm-installs.ts';
@@ -110,6 +111,7 @@ export const SCENARIOS: readonly Scenario[] = [
   controlPlaneSettings,
   rebootSetting,
   storageReboots,
+  toleratedDrain,
   manifestSetting,
   impossibleSettings,
   badKubeletArgument,

@@ -49,6 +49,11 @@ export class BudgetHolds {
     });
   }
 
+  /** True if a budget is suspended for this node. */
+  holds(node: string): boolean {
+    return this.#nodes.has(node);
+  }
+
   release(objects: ObjectServer, node: string, signal: AbortSignal): Promise<void> {
     return this.#turn.run(async () => {
       if (this.#nodes.size === 1 && this.#nodes.has(node)) {

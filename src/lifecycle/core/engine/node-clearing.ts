@@ -1,12 +1,13 @@
 /**
- * Drains a node before a disruption and uncordons it afterwards, even if the run fails or is stopped. If no other node can take the pods,
- * only those with network volumes are stopped first, and Talos stops the rest with the node.
+ * Drains a node before a disruption and uncordons it afterwards, even if the run fails or is stopped. Of the pods that the drain leaves,
+ * those with network volumes are stopped first, and Talos stops the rest with the node.
  */
-import { messageOf } from '../../../base/errors.ts';
+import { IchorError, messageOf } from '../../../base/errors.ts';
 import { counted } from '../../../base/plural.ts';
 import { sleep, withDeadline } from '../../../base/system.ts';
 import { uncordonAtBoot, cordonNode, uncordonNode } from '../../../kubernetes/drain/cordon.ts';
 import { drainNode } from '../../../kubernetes/drain/drain.ts';
+import { readDrainScope } from '../../../kubernetes/drain/load.ts';
 import { barrierText } from '../../../kubernetes/drain/taints.ts';
 import {
   readWorkloadSnapshot,
@@ -16,7 +17,7 @@ import {
 import { noteGates } from '../../../kubernetes/gates/due-gates.ts';
 import { readGatedStorage, whyGateIsClosed } from '../../../kubernetes/gates/storage.ts';
 import type { ObjectServer } from '../../../kubernetes/port.ts';
-import { hasNodeForPodsOf, hasOtherNodes, registeredNode } from '../../../observe/facts/kubernetes-nodes.ts';
+import { hasOtherNodes, registeredNode } from '../../../observe/facts/kubernetes-nodes.ts';
 import {
   nodeIn,
   valueOf,
@@ -68,10 +69,11 @@ export class NodeClearing {
   /** True if a user had cordoned the node before this step. */
   #wasCordoned = false;
   #mayBeDown = false;
+  #hasEvicted = false;
   #hasWaitedForVolumes = false;
   /** The uids of the Deployments' pods that stop with the undrained node. */
   #undrainedPods: readonly string[] = [];
-  /** True if the node was cordoned only to release its volumes. Talos lifts that cordon at boot. */
+  /** True if the node is cordoned although pods stay on it. Talos lifts that cordon at boot. */
   #isCordonedUntilBoot = false;
   /** The node's Talos volumes before the disruption; undefined if they could not be read. */
   #volumes: readonly ObservedVolume[] | undefined;
@@ -184,9 +186,9 @@ export class NodeClearing {
     this.#deps.tools.expireNodes?.();
   }
 
-  /** Cordons and drains the node. Returns false if no other node could take its pods or the step needs no drain. */
+  /** Cordons and drains the node. Returns false if the drain is not whole, or the step needs none. */
   async clear(observation: Observation, signal: AbortSignal, { drains, leavesCluster }: Traits): Promise<boolean> {
-    const { clock, lease, node, report, tools } = this.#deps;
+    const { node, report, tools } = this.#deps;
     const registered = registeredNode(node, observation);
     const objects = this.#objects();
     if (registered === undefined || objects === undefined) return false;
@@ -196,35 +198,92 @@ export class NodeClearing {
     }
     if (leavesCluster !== true) await this.#commands.begin(registered.name, signal);
     if (drains !== true) return false;
-    if (!hasNodeForPodsOf(registered, observation)) {
-      report(`no other node can take the pods of ${node}: they stop with it, and start again when it is back`);
-      this.#undrainedPods = await runningReplicas(objects, registered.name, { signal }).catch(() => []);
-      if (registered.ready) await this.#stopVolumeUsers(objects, registered.name, signal);
-      return false;
+
+    const scope = await this.#readScope(registered.name, observation, signal);
+    if (scope.kind === 'whole') {
+      await this.#cordon(objects, registered.name, signal);
+      await this.#evict(objects, registered, undefined, signal);
+      if (registered.ready) await this.#awaitVolumes(registered.name, [], signal);
+      return true;
     }
-    const isRetry = this.#cordonedNode !== undefined;
+
+    if (scope.kind === 'partial') await this.#movePods(objects, registered, scope.leaving, signal);
+    else if (!this.hasCordoned)
+      report(`no other node can take the pods of ${node}: they stop with it, and start again when it is back`);
+
+    this.#undrainedPods = await runningReplicas(objects, registered.name, { signal }).catch(() => []);
+    if (registered.ready) await this.#stopVolumeUsers(objects, registered.name, signal);
+    return false;
+  }
+
+  async #readScope(name: string, observation: Observation, signal: AbortSignal): ReturnType<typeof readDrainScope> {
+    const session = this.#deps.tools.kubernetes?.();
+    if (!hasOtherNodes(observation)) return { kind: 'none', leaving: [] };
+    if (session === undefined)
+      throw new IchorError('unreachable', `no API server answers, so ${name} cannot be drained`);
+
+    return readDrainScope(session, name, { signal });
+  }
+
+  async #cordon(objects: ObjectServer, name: string, signal: AbortSignal): Promise<void> {
     // Record the cordon before the call, since the response may be lost.
-    this.#cordonedNode = registered.name;
-    const holder = lease?.holder ?? 'ichor';
-    await cordonNode(objects, registered.name, holder, { signal });
-    const suspended = await this.#deps.budgets.take(objects, registered.name, holder, signal);
+    this.#cordonedNode = name;
+    await cordonNode(objects, name, this.#holder, { signal });
+  }
+
+  /** Evicts the `chosen` pods, or else all. */
+  async #evict(
+    objects: ObjectServer,
+    { name, ready }: KubernetesNodeObservation,
+    chosen: readonly PlacedPod[] | undefined,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { budgets, clock, node, report } = this.#deps;
+    const suspended = await budgets.take(objects, name, this.#holder, signal);
     if (suspended.length > 0) report(`suspended until ${node} is back: ${suspended.join(', ')}`);
-    const context = { clock, objects: () => this.#objects(), signal, report, isNotReady: !registered.ready };
-    const count = await drainNode(registered.name, context);
-    if (!isRetry || count > 0) report(`${node} is cordoned and drained (${counted(count, 'pod')})`);
-    if (registered.ready) await this.#awaitVolumes(registered.name, [], signal);
-    return true;
+
+    const count = await drainNode(name, {
+      clock,
+      objects: () => this.#objects(),
+      signal,
+      report,
+      isNotReady: !ready,
+      ...(chosen !== undefined && { only: new Set(chosen.map(({ uid }) => uid)) }),
+    });
+
+    const state = chosen === undefined ? 'drained' : 'drained of what can move';
+    if (!this.#hasEvicted || count > 0) report(`${node} is cordoned and ${state} (${counted(count, 'pod')})`);
+    this.#hasEvicted = true;
+  }
+
+  /** If the cordon fails, all pods stop with the node, since the reboot may be the repair of a cluster that takes no writes. */
+  async #movePods(
+    objects: ObjectServer,
+    registered: KubernetesNodeObservation,
+    pods: readonly PlacedPod[],
+    signal: AbortSignal,
+  ): Promise<void> {
+    // Ichor's own pod may be among those that stay.
+    this.#isCordonedUntilBoot = true;
+    try {
+      await this.#cordon(objects, registered.name, signal);
+    } catch (reason) {
+      signal.throwIfAborted();
+      this.#deps.report(`going on without moving any pod, since the cordon failed: ${messageOf(reason)}`, 'notice');
+      return;
+    }
+
+    await this.#evict(objects, registered, pods, signal);
   }
 
   /** A failure only warns, since the reboot may be the repair of a cluster that takes no writes. */
   async #stopVolumeUsers(objects: ObjectServer, name: string, signal: AbortSignal): Promise<void> {
-    const { lease, report } = this.#deps;
+    const { report } = this.#deps;
     try {
       const { pods, attached } = await readVolumeUse(objects, [name], { signal });
       if (pods.length + attached.length === 0) return;
-      this.#cordonedNode = name;
       this.#isCordonedUntilBoot = true;
-      await cordonNode(objects, name, lease?.holder ?? 'ichor', { signal });
+      await this.#cordon(objects, name, signal);
       await this.#awaitVolumes(name, pods, signal);
     } catch (reason) {
       signal.throwIfAborted();
@@ -263,11 +322,13 @@ export class NodeClearing {
   async #restore(isOff: boolean, signal: AbortSignal): Promise<string | undefined> {
     const name = this.#cordonedNode;
     if (name === undefined) return undefined;
-    if (isOff && this.#isCordonedUntilBoot && this.#mayBeDown) return undefined;
+    const isLeftToTalos = isOff && this.#isCordonedUntilBoot && this.#mayBeDown;
+    if (isLeftToTalos && !this.#deps.budgets.holds(name)) return undefined;
     const objects = this.#objects();
     if (objects === undefined) return `an API server that uncordons ${name}`;
     try {
-      await uncordonNode(objects, name, { isOff, wasLeftToTalos: this.#isCordonedUntilBoot, signal });
+      if (!isLeftToTalos)
+        await uncordonNode(objects, name, { isOff, wasLeftToTalos: this.#isCordonedUntilBoot, signal });
       this.#deps.tools.expireNodes?.();
       await this.#deps.budgets.release(objects, name, signal);
       this.#cordonedNode = undefined;
@@ -307,6 +368,10 @@ export class NodeClearing {
     const seen = await observer.observe({ nodes: [node], facts: ['volumes'], kubernetes: false }, signal);
     const facts = nodeIn(seen, node)?.facts;
     return facts === undefined ? undefined : valueOf(facts.volumes);
+  }
+
+  get #holder(): string {
+    return this.#deps.lease?.holder ?? 'ichor';
   }
 
   #objects(): ObjectServer | undefined {

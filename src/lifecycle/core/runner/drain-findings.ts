@@ -1,22 +1,19 @@
 /** Predicts problems with a plan's drains, so that they are reported before anything is disrupted. */
 import { messageOf } from '../../../base/errors.ts';
-import { budgetSelectsPod } from '../../../kubernetes/drain/budgets.ts';
 import { readLoad } from '../../../kubernetes/drain/load.ts';
 import type { Longhorn } from '../../../kubernetes/drain/longhorn.ts';
-import { podName, stopsWithNode } from '../../../kubernetes/drain/pods.ts';
+import { drainScope, type SchedulingNode } from '../../../kubernetes/drain/placement.ts';
+import { podName } from '../../../kubernetes/drain/pods.ts';
 import {
   previewDrain,
-  strandedByRename,
-  strandedRemarks,
   type ClusterLoad,
   type DrainPreviewOptions,
   type DrainRemark,
-  type SchedulingNode,
 } from '../../../kubernetes/drain/preview.ts';
 import { CORDON } from '../../../kubernetes/drain/taints.ts';
 import { whyStorageWaits } from '../../../kubernetes/gates/storage.ts';
 import type { ObjectServer } from '../../../kubernetes/port.ts';
-import { hasNodeForPodsOf, hasOtherNodes, registeredNode } from '../../../observe/facts/kubernetes-nodes.ts';
+import { hasOtherNodes, registeredNode } from '../../../observe/facts/kubernetes-nodes.ts';
 import {
   nodeIn,
   valueOf,
@@ -98,13 +95,13 @@ export async function withDrainFindings(
     if (node === undefined) return [];
     const renamedTo = node.name !== name && changesHostname(name, plan, observation) ? name : undefined;
     const previewOptions = { without, isForGood: isDeleted(name), renamedTo, addonWorkloads };
-    return nodeDrainFindings(name, node, { ...uncordoned, previewOptions }, certainDrains(name, plan, tools));
+    return nodeDrainFindings(name, node, { load: uncordoned, previewOptions }, certainDrains(name, plan, tools));
   });
   const marked = withReplicaWipes(plan, { ...planned, load, confirmed: tools.confirmed });
   const storage = await storageFindings(session.objects, { ...marked, observation }, tools.confirmed, signal);
   const found = {
     ...marked,
-    steps: marked.steps.map((step) => markIfUndrained(step, uncordoned.observation)),
+    steps: marked.steps.map((step) => markIfUndrained(step, observation, uncordoned)),
     findings: [
       ...marked.findings,
       ...unknownBudgets(without, load),
@@ -181,27 +178,18 @@ function changesHostname(name: string, { steps }: Plan, observation: Observation
 }
 
 /** The mark is only for `shownActions`. The engine decides again when the node's turn comes. */
-function markIfUndrained(step: Step, observation: Observation): Step {
+function markIfUndrained(step: Step, observation: Observation, load: ClusterLoad): Step {
   const node = registeredNode(step.node ?? '', observation);
-  if (node === undefined || !isDrained(step, observation) || hasNodeForPodsOf(node, observation)) return step;
+  if (node === undefined || !isDrained(step, observation) || drainScope(node.name, load).kind !== 'none') return step;
   return { ...step, args: { ...step.args, isUndrained: true } };
 }
 
 /** Simulates the plan's uncordons, which run before any drain. */
-function afterUncordons(
-  { steps }: Plan,
-  observation: Observation,
-  load: ClusterLoad,
-): Omit<DrainContext, 'previewOptions'> {
-  const { kubernetes } = observation;
+function afterUncordons({ steps }: Plan, observation: Observation, load: ClusterLoad): ClusterLoad {
   const freed = uncordon.among(steps).flatMap(({ node }) => registeredNode(node, observation) ?? []);
-  if (freed.length === 0 || kubernetes.kind === 'unread') return { load, observation };
-  const nodes = kubernetes.value.nodes.map((node) => (freed.includes(node) ? { ...node, schedulable: true } : node));
   const isFreed = (name: string): boolean => freed.some((node) => node.name === name && node.ready);
-  return {
-    load: { ...load, nodes: load.nodes.map((node) => (isFreed(node.name) ? asUncordoned(node) : node)) },
-    observation: { ...observation, kubernetes: { ...kubernetes, value: { ...kubernetes.value, nodes } } },
-  };
+
+  return { ...load, nodes: load.nodes.map((node) => (isFreed(node.name) ? asUncordoned(node) : node)) };
 }
 
 function asUncordoned(node: SchedulingNode): SchedulingNode {
@@ -258,14 +246,13 @@ function isDrained(step: Step, observation: Observation): boolean {
 
 interface DrainContext {
   readonly load: ClusterLoad;
-  readonly observation: Observation;
   readonly previewOptions: DrainPreviewOptions;
 }
 
 function nodeDrainFindings(
   name: string,
   node: KubernetesNodeObservation,
-  { load, observation, previewOptions }: DrainContext,
+  { load, previewOptions }: DrainContext,
   stops: readonly string[],
 ): readonly Finding[] {
   const findingOf = ({ kind, blocks, isFinal, message, hint }: DrainRemark): Finding => ({
@@ -277,43 +264,6 @@ function nodeDrainFindings(
     // Kubernetes itself deletes the pods of a node that is not Ready, whatever their budget.
     ...(isFinal === true && node.ready && stops.length > 0 && { stops }),
   });
-  if (hasNodeForPodsOf(node, observation)) return previewDrain(node.name, load, previewOptions).map(findingOf);
-  const stranded = strandedByRename(node.name, previewOptions.renamedTo, load);
-  return [
-    ...strandedRemarks(node.name, stranded).map(findingOf),
-    ...podOutageFindings(name, node, { ...load, pods: load.pods.filter((pod) => !stranded.includes(pod)) }),
-  ];
-}
 
-const MAX_NAMED_PODS = 5;
-
-function podList(pods: ClusterLoad['pods']): string {
-  const more = pods.length > MAX_NAMED_PODS ? ` and ${pods.length - MAX_NAMED_PODS} more` : '';
-
-  return `${pods.slice(0, MAX_NAMED_PODS).map(podName).join(', ')}${more}`;
-}
-
-/** Reports the pods that stop with an undrained node. Without evictions, budgets are not enforced. */
-function podOutageFindings(
-  name: string,
-  node: KubernetesNodeObservation,
-  { pods, budgets }: ClusterLoad,
-): readonly Finding[] {
-  const leaving = pods.filter((pod) => pod.node === node.name && stopsWithNode(pod));
-  if (leaving.length === 0) return [];
-  const broken = budgets.filter((budget) => leaving.some((pod) => budgetSelectsPod(budget, pod))).map(podName);
-  const returning = leaving.filter(({ controller }) => controller !== undefined);
-  const lost = leaving.filter(({ controller }) => controller === undefined);
-  const fates = [
-    ...(returning.length === 0 ? [] : [`they are down until it is back: ${podList(returning)}`]),
-    ...(lost.length === 0 ? [] : [`those without a controller are lost: ${podList(lost)}`]),
-  ];
-  const kept = broken.length === 0 ? '' : `. These budgets are not enforced: ${broken.join(', ')}`;
-  return [
-    {
-      ...byRule('drain-outage'),
-      message: `${name}: no other node can take its pods, so ${fates.join('; ')}${kept}`,
-      node: name,
-    },
-  ];
+  return previewDrain(node.name, load, previewOptions).map(findingOf);
 }

@@ -18,6 +18,7 @@ import { noteProbedRound } from '../precautions/probe-pods.ts';
 import { undoneText } from './undone-changes.ts';
 import { nodesText } from '../plan/pending-text.ts';
 import { ChangeLog } from '../engine/change-log.ts';
+import { mayHaveGatheredDns, spreadDns } from './spread-dns.ts';
 import { revertRound, withLateBreaks } from './revert-round.ts';
 
 /** Several rounds may be needed, since some facts can be read only after an earlier round has reached the machine. */
@@ -94,7 +95,7 @@ async function runRounds(session: Session): Promise<Ending> {
     const engine = { ...parts, cluster: fleetOf(input), ...optional('deadlineHint', operation.stoppedHint) };
     const run: Run = { ...reading, parts, request, engine, steps, progress, signal };
     if (plan.steps.length === 0)
-      return operation.idle === undefined ? operation.end(run) : { exit: 0, message: operation.idle };
+      return operation.idle === undefined ? endRun(operation, run) : { exit: 0, message: operation.idle };
     await request.prepare?.(steps, signal);
     const preparing = preparingSteps(steps);
     if (preparing.length === 0) await noteProbedRound(steps, parts.tools.probes);
@@ -113,7 +114,7 @@ async function runRounds(session: Session): Promise<Ending> {
     }
     if (operation.endsAfter?.(plan) === true) return operation.end(run);
     if (operation.converges !== true && preparing.length === 0 && operation.goesOn?.(plan) !== true)
-      return operation.end(run);
+      return endRun(operation, run);
     if (outcomes.some((outcome) => outcome.kind !== 'skipped')) rounds += 1;
     else {
       idle += 1;
@@ -123,6 +124,15 @@ async function runRounds(session: Session): Promise<Ending> {
   throw new IchorError('failed', `after ${rounds + idle} rounds the plan still has steps left`, {
     hint: 'A node seems to be failing repeatedly; `ichor status` shows its state.',
   });
+}
+
+async function endRun(operation: Operation, run: Run): Promise<Ending> {
+  const ending = await operation.end(run);
+
+  const hasSucceeded = ending.exit === 0 || ending.exit === ERROR_CODES['changes-pending'].exit;
+  if (hasSucceeded && mayHaveGatheredDns(run)) await spreadDns(run);
+
+  return ending;
 }
 
 async function perform(operation: Operation, run: Run, preparing: readonly Step[]): Promise<readonly StepOutcome[]> {

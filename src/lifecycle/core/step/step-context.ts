@@ -141,7 +141,7 @@ export interface StepContext extends StepTools {
 }
 
 export type Clearing =
-  /** `isDrained` is false if the pods were not evicted and will stop with the node. */
+  /** `isDrained` is false if pods were not evicted, and will stop with the node. */
   { readonly kind: 'cleared'; readonly isDrained: boolean } | { readonly kind: 'retry'; readonly why: string };
 
 export type ActionOutcome =
