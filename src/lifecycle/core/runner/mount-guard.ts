@@ -35,6 +35,9 @@ export type MountArguments = {
 
 interface MountUse {
   readonly id: string;
+  /** The step mounts the volume at a new path. */
+  readonly isNew: boolean;
+  /** That path has files. */
   readonly isCovered: boolean;
   readonly owners: Texts;
   /** Undefined if they are unknown. */
@@ -105,8 +108,8 @@ function inUseError(message: string): IchorError {
 function argumentsOf({ node }: Step, uses: readonly MountUse[]): MountArguments {
   const covers = uses.flatMap(({ id, isCovered }) => (isCovered ? id : []));
   const takesFrom = [...new Set(uses.flatMap(({ owners }) => owners))];
-  const reasons = uses.flatMap(({ id, isCovered, users = [] }) => {
-    const place = `${isCovered ? mountPathOf(id) : id} on ${node}`;
+  const reasons = uses.flatMap(({ id, isNew, users = [] }) => {
+    const place = `${isNew ? mountPathOf(id) : id} on ${node}`;
     const names = users.flatMap(({ name, isEnding }) => (isEnding ? [] : name));
     return names.length === 0 ? [] : `${place} is in use by ${names.join(', ')}`;
   });
@@ -120,22 +123,33 @@ function argumentsOf({ node }: Step, uses: readonly MountUse[]): MountArguments 
 async function readMountUse(step: Step, access: Access, read: ReadLoad): Promise<readonly MountUse[]> {
   const { changesMounts } = traitsOf(step);
   if (changesMounts === undefined) return [];
+
   const { releases, adds = [], wipesDevice = false } = changesMounts;
   const name = step.node ?? '';
   const facts = nodeIn(access.observation, name)?.facts;
   const node = nodeObjectName(name, access.observation);
   const uses: MountUse[] = [];
+
   for (const id of [...releases.filter((one) => isWorking(one, facts)), ...adds]) {
-    const isCovered = adds.includes(id);
-    if (isCovered && !(await hasFiles(name, id, access))) continue;
-    const isThere = isCovered ? isBelowMountOf(id) : pathMatcher({ volumes: [id], disks: [] }, facts);
+    const isNew = adds.includes(id);
+    const content = isNew ? await readContent(name, id, access) : undefined;
+    const mount = { id, isNew, isCovered: content === 'files' };
+    const isThere = isNew ? isBelowMountOf(id) : pathMatcher({ volumes: [id], disks: [] }, facts);
     const place = { has: isThere, mounts: [mountPathOf(id) ?? []].flat() };
+
     const load = await read();
-    if (load !== undefined) uses.push({ id, isCovered, ...useIn(load, node, place) });
+    if (load !== undefined) {
+      // A Pending pod has not mounted a folder that does not exist. It may be waiting for this very volume.
+      const pods = content === 'absent' ? load.pods.filter(({ phase }) => phase !== 'Pending') : load.pods;
+      uses.push({ ...mount, ...useIn({ ...load, pods }, node, place) });
+      continue;
+    }
+
     // Talos refuses to wipe a device that is open, so a wipe can do without the list of pods.
-    else if (!wipesDevice && (isCovered || (await mayHaveFiles(name, id, access))))
-      uses.push({ id, isCovered, owners: [mountPathOf(id) ?? id], users: undefined });
+    if (!wipesDevice && (isNew ? content !== 'absent' : await mayHaveFiles(name, id, access)))
+      uses.push({ ...mount, owners: [mountPathOf(id) ?? id], users: undefined });
   }
+
   return uses;
 }
 
@@ -195,19 +209,26 @@ function useIn(load: ClusterLoad, node: string, place: Place): Pick<MountUse, 'o
 }
 
 async function mayHaveFiles(name: string, id: string, access: Access): Promise<boolean> {
-  return (await unlessUnread(hasFiles(name, id, access), access)) ?? true;
+  return ((await unlessUnread(readContent(name, id, access), access)) ?? 'files') === 'files';
 }
 
-async function hasFiles(name: string, id: string, access: Access): Promise<boolean> {
+/** What lies at the volume's mount path. `folders` means that the path exists, and has no file. */
+async function readContent(name: string, id: string, access: Access): Promise<'absent' | 'folders' | 'files'> {
   const node = await openNode(name, access);
   if (node === undefined) throw new IchorError('unreachable', `${name} does not answer`);
+
+  let exists = false;
   const folders = [mountPathOf(id) ?? []].flat();
   for (const folder of folders) {
-    const entries = (await node.session.listFiles(folder, node.options)) ?? [];
-    if (entries.some(({ isFolder }) => !isFolder) || folders.length + entries.length > MAX_FOLDERS) return true;
+    const entries = await node.session.listFiles(folder, node.options);
+    if (entries === undefined) continue;
+    if (entries.some(({ isFolder }) => !isFolder) || folders.length + entries.length > MAX_FOLDERS) return 'files';
+
+    exists = true;
     folders.push(...entries.map(({ path }) => path));
   }
-  return false;
+
+  return exists ? 'folders' : 'absent';
 }
 
 function loadReader(access: Access): ReadLoad {

@@ -263,7 +263,7 @@ describe('the files of a directory that has left the file', () => {
 });
 
 test.each<[string, string, string]>([
-  ['a mount over a path without files', '', FORMS.partition],
+  ['a mount over a path without files or claims', '', EDITS.renamed],
   ['growth', FORMS.partition, document('User', on('N1', 'minSize: 6GiB, maxSize: 8GiB, grow: true'))],
   ['the removal of a volume without a claim', FORMS.partition + EDITS.renamed, FORMS.partition],
 ])('%s runs unattended beside a pod', async (_, before, after) => {
@@ -274,6 +274,28 @@ test.each<[string, string, string]>([
 
   expect(outcomes).toContainEqual({ kind: 'done', step: expect.objectContaining({ kind: 'apply-volumes' }) });
   expect((await world.plan()).plan.steps).toEqual([]);
+});
+
+test('a volume is not mounted over an empty claim under its pod, with or without an operator', async () => {
+  const world = await worldWith(FORMS.partition, { inside: (await base())(), confirmed: ERASE });
+  await startPod(world);
+
+  await unattended(world);
+  const { exit, message } = await world.apply();
+
+  expect([exit, message]).toEqual([4, '/var/mnt/data on cp-1 is in use by kube-system/db']);
+  expect((await volumesOn(world, 'cp-1')).map(({ id }) => id)).not.toContain('u-data');
+});
+
+test.each([
+  ['without a pod', false],
+  ['whose pod waits for that volume', true],
+])('an empty claim %s gets its volume from an operator, who needs no consent', async (_, hasPod) => {
+  const world = await worldWith(FORMS.partition, { inside: (await base())() });
+  if (hasPod) world.put(POD, { ...objectsWithData('cp-1')[POD], status: { phase: 'Pending' } });
+
+  expect((await unattended(world)).outcomes).toEqual([]);
+  expect(await world.apply()).toMatchObject({ exit: 0 });
 });
 
 test("a missing disk's successor is mounted unattended, under a pod and over files that were given up", async () => {
