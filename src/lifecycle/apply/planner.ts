@@ -94,7 +94,7 @@ import {
   volumesBeforeAddons,
 } from '../volumes/index.ts';
 import { differencesOf } from './differences.ts';
-import { endpointGapFindings } from './endpoint-gaps.ts';
+import { endpointGapFindings } from '../core/plan/endpoint-gaps.ts';
 import { planHouseMove } from './move-house.ts';
 import { planVersions, type PlannedVersions } from './versions.ts';
 import { traitsOf } from '../core/step/step-kind.ts';
@@ -177,7 +177,7 @@ const PASSES: readonly Pass[] = [
   tailscaleFindings,
   planWhatStays,
   downgradeFindings,
-  endpointGapFindings,
+  (draft) => endpointGapFindings(draft),
   (draft, { changesKubernetes, kubernetes }) =>
     changesKubernetes === true ? laterKubernetesFindings(draft, kubernetes) : [],
 ];

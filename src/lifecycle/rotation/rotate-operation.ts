@@ -2,12 +2,14 @@
 import { IchorError } from '../../base/errors.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import { SECRET_TITLES, type SecretChange, type SecretName } from '../../talos/secrets-bundle.ts';
+import { endpointGapFindings } from '../core/plan/endpoint-gaps.ts';
 import { planOf } from '../core/plan/finish-plan.ts';
 import type { Ending, Operation, Run } from '../core/runner/operation.ts';
 import { requestConsent, draftOf, type Draft } from '../core/step/draft.ts';
 import { rotationOf, type Rotation } from '../core/step/rotation-tools.ts';
 import { interruptionOf, isUnsent, nodesOfRotation, obstacleOf, planStrayCas } from './rotation-limits.ts';
 import { planRotation } from './rotation-steps.ts';
+import { restartWorkloads } from './steps/rotation-objects.ts';
 import { finishSecrets } from './steps/rotation-tasks.ts';
 
 export interface RotateOptions {
@@ -59,6 +61,7 @@ export function rotate({ secret, dropsOld = false }: RotateOptions): Operation<R
       addBundleWarningsAndConsents(draft, rotation, dropsOld ? changes : []);
       const isStored = dropsOld || (rotation.isResumed && changes.length === rotation.changes.length);
       planRotation({ draft, nodes, last: [] }, changes, isStored);
+      draft.findings.push(...endpointGapFindings(draft, restartWorkloads.among(draft.steps).length === 0));
       return planOf(draft);
     },
     note: (_, { file, isResumed }) =>

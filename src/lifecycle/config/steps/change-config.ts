@@ -94,6 +94,7 @@ export const changeConfig = defineStep<ChangeStep>({
     isRevertible: true,
     sends: args.places,
     needsComponents: args.restarts,
+    restartsApiServer: args.restarts.includes('kube-apiserver'),
     repairs: args.mends === true,
     ...(args.without && { goesOnWithout: args.without }),
   }),

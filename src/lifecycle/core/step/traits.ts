@@ -21,6 +21,8 @@ export interface Traits {
   readonly isAllowedOutage?: boolean;
   /** The node stays up but a shared service restarts, so the disruption limits apply. */
   readonly restartsService?: boolean;
+  /** The node's API server restarts, which interrupts an endpoint that no other control plane can take over. */
+  readonly restartsApiServer?: boolean;
   /** Dead nodes that do not count against the disruption limits, since the step stops neither etcd nor a pod. */
   readonly goesOnWithout?: Texts | undefined;
   /** The step changes the pod network or storage, so an unattended run waits for a maintenance window. */

@@ -69,6 +69,7 @@ export const upgradeKubernetes = defineStep<ComponentStep>({
     isRoutine: true,
     isRevertible: true,
     needsComponents: partsOf(args),
+    restartsApiServer: restartedWith(args).includes('kube-apiserver'),
     sends: args.places,
     isOfStage: true,
     setsVersion: { product: 'Kubernetes', from: args.from, to: args.version },
@@ -119,7 +120,7 @@ function runningParts(args: Arguments): readonly ImageComponent[] {
 }
 
 /** Changing the scheduler's or the kubelet's image also restarts the node's API server. */
-export function restartedWith(args: Arguments): readonly string[] {
+function restartedWith(args: Arguments): readonly string[] {
   const parts = runningParts(args);
   const restartsApi = parts.includes('kube-scheduler') || args.hasApiServer === true;
   return restartsApi ? [...new Set(['kube-apiserver', ...parts])] : parts;
@@ -179,7 +180,7 @@ function judgeNode({ node, facts }: NodeObservation, version: string): Judgement
 }
 
 function failedStartHint(node: string, component: string): string {
-  return `The log shows why ${component} does not start: \`ichor logs ${shellWord(node)} ${component}\`. No later node was changed. Correct the file and run this again.`;
+  return `The log shows why ${component} does not start: \`ichor logs ${shellWord(node)} ${component}\`. Later nodes were not changed. Correct the file and run this again.`;
 }
 
 function admit(step: ComponentStep, observation: Observation): Admission {

@@ -35,7 +35,8 @@ export const sendSecrets = defineStep<SendStep>({
   readsKubernetes: true,
   deadlineMs: 10 * 60_000,
   sendsConfig: 'other',
-  traits: ({ args: { secrets = [] } }) => ({
+  traits: ({ args: { secrets = [], restarts = [] } }) => ({
+    restartsApiServer: restarts.includes('kube-apiserver'),
     lasts: 'it is part of a rotation',
     affectsTraffic: secrets.some((id) => !TALOS_API_SECRETS.has(id)),
   }),

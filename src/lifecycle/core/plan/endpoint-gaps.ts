@@ -1,0 +1,23 @@
+/** Reports API server restarts that interrupt the endpoint because no other control plane can take it over. */
+import { plural } from '../../../base/plural.ts';
+import { byRule } from '../../../reference/rules/rules.ts';
+import type { Finding } from '../../../spec/finding.ts';
+import { controlPlanes, wantedIp } from '../../../spec/model.ts';
+import type { Draft } from '../step/draft.ts';
+import { traitsOf } from '../step/step-kind.ts';
+
+/** `keepsPods` is false for a plan whose other steps restart pods. */
+export function endpointGapFindings({ input: { cluster }, steps }: Draft, keepsPods = true): readonly Finding[] {
+  const planes = controlPlanes(cluster);
+  const alone = planes.length === 1 ? planes[0] : planes.find((node) => wantedIp(node) === cluster.endpoint.host);
+  const count = steps.filter((step) => step.node === alone?.name && traitsOf(step).restartsApiServer === true).length;
+  if (alone === undefined || count === 0) return [];
+  const why = planes.length === 1 ? 'the only control plane' : 'the endpoint';
+  return [
+    {
+      ...byRule('endpoint-gap'),
+      message: `the Kubernetes API is unavailable ${plural(count, 'once', `${count} times`)}, for 20 to 50 s: the API server restarts on ${alone.name}, which is ${why}${keepsPods ? '. Pods keep running' : ''}`,
+      node: alone.name,
+    },
+  ];
+}
