@@ -167,6 +167,13 @@ export const RECORDS = {
       'the restarts that an edit still needs, and what the node keeps of earlier settings, with keyed digests of the values; it counts until the next boot',
     removed: 'with its last entry, or with the Node',
   },
+  tailscaleKept: {
+    name: 'ichor.dev/tailscale-kept',
+    on: 'Node',
+    version: 1,
+    holds: 'the flags whose edit Tailscale has ignored, with keyed digests of the values that it has kept',
+    removed: 'when Tailscale takes those edits or they are taken back, or with the Node',
+  },
   ownedTaints: {
     name: 'ichor.dev/owned-taints',
     on: 'Node',

@@ -228,6 +228,7 @@ const NOT_IN_EFFECT: ReadonlySet<string> = new Set([
   'not-in-effect',
   'image-content',
   'link-missing',
+  'ts-edit-ignored',
   'counts-from-next-boot',
   'volume-grows',
   'volume-on-other-disk',

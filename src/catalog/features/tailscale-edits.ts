@@ -17,6 +17,9 @@ export interface TailscaleEdit {
   readonly hasUnusedKey: boolean;
 }
 
+/** The keyed digest of the value that Tailscale has kept, by flag. */
+export type KeptFlags = Readonly<Record<string, string>>;
+
 /** The flags that only the coordination server can grant, at a login. */
 export const LOGIN_FLAGS: readonly string[] = ['--login-server', '--advertise-tags'];
 
@@ -32,13 +35,40 @@ export function tailscaleEdit(before: readonly string[], after: readonly string[
   const keyOf = (environment: readonly string[]): string | undefined =>
     valueIn(environment, 'TS_AUTHKEY') ?? valueIn(environment, 'TS_AUTH_KEY');
   const keys = [before, after].map(keyOf);
-  const logsInOnce = /^(1|t|true)$/i.test(valueIn(after, 'TS_AUTH_ONCE') ?? '');
   const isRefused = (flag: string): boolean =>
     (!to.has(flag) && !to.has('--reset')) || (flag === '--login-server' && !to.has('--force-reauth'));
-  const edit = logsInOnce
+  const edit = logsInOnce(after)
     ? { ignored: edited, refused: [], hasUnusedKey: keys.every(Boolean) && keys[0] !== keys[1] }
     : { ignored: [], refused: edited.filter(isRefused), hasUnusedKey: false };
   return edit.ignored.length + edit.refused.length > 0 || edit.hasUnusedKey ? edit : undefined;
+}
+
+/**
+ * The flags in which Tailscale differs from its environment after an edit, each with a digest of the value that it runs with. `kept` has those
+ * from before the edit.
+ */
+export function flagsKeptAfter(
+  { before, after }: Readonly<Record<'before' | 'after', readonly string[]>>,
+  kept: KeptFlags,
+  digest: (text: string) => string,
+): KeptFlags {
+  const from = upFlags(before);
+  const to = upFlags(after);
+  const edited = (tailscaleEdit(before, after)?.ignored ?? []).map(
+    (flag) => [flag, digest(from.get(flag) ?? '')] as const,
+  );
+  const isTaken = (flag: string): boolean =>
+    !logsInOnce(after) && (!LOGIN_FLAGS.includes(flag) || to.has('--force-reauth'));
+
+  return Object.fromEntries(
+    Object.entries({ ...Object.fromEntries(edited), ...kept }).filter(
+      ([flag, value]) => !isTaken(flag) && value !== digest(to.get(flag) ?? ''),
+    ),
+  );
+}
+
+function logsInOnce(environment: readonly string[]): boolean {
+  return /^(1|t|true)$/i.test(valueIn(environment, 'TS_AUTH_ONCE') ?? '');
 }
 
 /** True if the environment has no routes, neither as a variable nor as a flag. */

@@ -1,7 +1,8 @@
-/** Says which edits of a plan Tailscale will not take, and how to make them. */
+/** Says which edits Tailscale will not take or has not taken, and how to make them. */
 import { groupBy } from '../../base/node-names.ts';
 import { LOGIN_FLAGS, type TailscaleEdit } from '../../catalog/features/tailscale-edits.ts';
-import { valueOf } from '../../observe/facts/observation.ts';
+import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
+import { hasTailscale } from '../../observe/machine-config/tailscale-state.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { nodesText } from '../core/plan/pending-text.ts';
@@ -15,20 +16,37 @@ const KEY_OF_FLAG: Readonly<Record<string, string>> = {
   '--accept-routes': 'acceptRoutes',
 };
 
-export function tailscaleFindings(draft: Draft): readonly Finding[] {
-  const { cluster, observation } = draft.input;
-  const edits = observation.nodes.flatMap(({ node, facts }) => {
-    const { tailscale: edit, differences = [] } = valueOf(facts.config) ?? {};
-    const isSent = differences.some((one) => TAILSCALE_SERVICE.has(one) && isPlannedChange(draft, node, one));
-    const isFeature = cluster.features.some(({ name, nodes }) => name === 'tailscale' && nodes.includes(node));
-    return edit !== undefined && isSent ? { node, edit, isFeature } : [];
-  });
-  return [...groupBy(edits, ({ edit, isFeature }) => JSON.stringify([edit, isFeature])).values()].flatMap((alike) =>
-    findingsOf(alike[0].edit, nodesText(alike.map(({ node }) => node)), alike[0].isFeature),
-  );
+interface NodeEdit {
+  readonly node: string;
+  readonly edit: TailscaleEdit;
+  readonly isFeature: boolean;
+  /** An earlier run has sent the edit. */
+  readonly isPast: boolean;
 }
 
-function findingsOf({ ignored, refused, hasUnusedKey }: TailscaleEdit, nodes: string, isFeature: boolean): Finding[] {
+export function tailscaleFindings(draft: Draft): readonly Finding[] {
+  const edits = draft.input.observation.nodes.flatMap((seen) => editOn(seen, draft) ?? []);
+  const groups = groupBy(edits, ({ edit, isFeature, isPast }) => JSON.stringify([edit, isFeature, isPast]));
+
+  return [...groups.values()].flatMap((alike) => findingsOf(alike[0], nodesText(alike.map(({ node }) => node))));
+}
+
+function editOn({ node, facts }: NodeObservation, draft: Draft): NodeEdit | undefined {
+  const { cluster, rendered } = draft.input;
+  const { tailscale: edit, differences = [] } = valueOf(facts.config) ?? {};
+  const isFeature = cluster.features.some(({ name, nodes }) => name === 'tailscale' && nodes.includes(node));
+
+  const isSent = differences.some((one) => TAILSCALE_SERVICE.has(one) && isPlannedChange(draft, node, one));
+  if (isSent) return edit && { node, edit, isFeature, isPast: false };
+
+  const ignored = Object.keys(valueOf(facts.kubernetesNode)?.tailscaleKept ?? {});
+  if (ignored.length === 0 || !hasTailscale(rendered.get(node)?.config ?? '')) return undefined;
+
+  return { node, edit: { ignored, refused: [], hasUnusedKey: false }, isFeature, isPast: true };
+}
+
+function findingsOf({ edit, isFeature, isPast }: NodeEdit, nodes: string): Finding[] {
+  const { ignored, refused, hasUnusedKey } = edit;
   const names = (flags: readonly string[]): string =>
     flags.map((flag) => `\`${(isFeature ? KEY_OF_FLAG[flag] : undefined) ?? flag}\``).join(', ');
   const adding = (...flags: readonly string[]): string =>
@@ -39,7 +57,9 @@ function findingsOf({ ignored, refused, hasUnusedKey }: TailscaleEdit, nodes: st
   if (ignored.length > 0)
     findings.push({
       ...byRule('ts-edit-ignored'),
-      message: `Tailscale on ${nodes} will ignore the change of ${names(ignored)}, and keep what it had at its login`,
+      message: isPast
+        ? `Tailscale on ${nodes} has ignored the change of ${names(ignored)}, and keeps what it had at its login`
+        : `Tailscale on ${nodes} will ignore the change of ${names(ignored)}, and keep what it had at its login`,
       hint: ignored.some((flag) => LOGIN_FLAGS.includes(flag))
         ? `${forOneRun} ${adding('--reset', '--force-reauth')}. That logs in once more, so the auth key must be valid. Then take these back, and apply again.`
         : `${forOneRun} ${adding('--reset')}, with ${withoutKey}, so that the node does not log in again. Then take these back, and apply again.`,

@@ -18,6 +18,7 @@ import type { Step } from '../core/step/step.ts';
 import { refuseIfStaged } from '../core/step/stored-config.ts';
 import { recordAftereffects } from './aftereffects.ts';
 import { endRelease, moveVipAway } from './move-vip.ts';
+import { recordIgnoredEdits } from './ignored-edits.ts';
 import { refuseSilentTimeServers } from './time-servers.ts';
 
 interface Sending {
@@ -47,6 +48,7 @@ export async function sendPlannedChanges(
     await recordAftereffects(step, context);
     if (restartsApi) await moveVipAway(node, context);
   });
+  await recordIgnoredEdits(node.name, { running, config }, context);
 }
 
 interface PlannedChangesInput {

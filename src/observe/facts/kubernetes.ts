@@ -18,6 +18,7 @@ import { monotonic, type Clock } from '../../base/system.ts';
 import { read, unread, type Fact, type KubernetesNodeObservation, type KubernetesObservation } from './observation.ts';
 import type { MachineSpec } from './machine-spec.ts';
 import { installerRecordOf } from '../../kubernetes/installer-record.ts';
+import { parseKeptFlags } from './tailscale-record.ts';
 import { parseAftereffects } from './aftereffect-record.ts';
 import { parseGrubFallback } from '../../kubernetes/grub-fallback.ts';
 import { parseUpgradedFrom } from '../../kubernetes/upgraded-from.ts';
@@ -204,6 +205,7 @@ export function observationOf(node: KubernetesNode): KubernetesNodeObservation {
     ...optional('machineId', node.machineId),
     ...optional('installer', installerRecordOf(node.annotations)),
     ...optional('aftereffects', parseAftereffects(node.annotations)),
+    ...optional('tailscaleKept', parseKeptFlags(node)),
     ...optional('grubFallback', parseGrubFallback(node.annotations)),
     ...optional('upgradedFrom', parseUpgradedFrom(node.annotations)),
     ready,

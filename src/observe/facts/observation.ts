@@ -590,6 +590,8 @@ export interface KubernetesNodeObservation {
   readonly upgradedFrom?: EarlierImage;
   readonly grubFallback?: GrubFallback;
   readonly aftereffects?: AftereffectRecord;
+  /** The flags whose edit Tailscale has ignored, each with a digest of the value that it has kept. */
+  readonly tailscaleKept?: Readonly<Record<string, string>>;
   /** The address and boot id recorded before an address change. */
   readonly formerPlace?: PreviousAddress;
   /** The keys of taints that block scheduling, without Kubernetes' own condition taints. */

@@ -2,10 +2,13 @@
 import { fieldsOf, listField } from '../../base/record.ts';
 import {
   advertisesNothing,
+  flagsKeptAfter,
   NO_ROUTES,
+  type KeptFlags,
   tailscaleEdit,
   type TailscaleEdit,
 } from '../../catalog/features/tailscale-edits.ts';
+import type { Digest } from './digest.ts';
 import { parseConfig } from './canonical.ts';
 import { settingId, type SettingDifference } from './diff.ts';
 import { editConfig } from './edit-config.ts';
@@ -32,6 +35,22 @@ export function isWithdrawnRoutes({ place, change }: SettingDifference, running:
 export function tailscaleEditIn(running: string, wanted: string): TailscaleEdit | undefined {
   const [before, after] = [environmentIn(running), environmentIn(wanted)];
   return before && after && tailscaleEdit(before, after);
+}
+
+/** The flags in which Tailscale differs from `config` once the node has that. It had `kept` while it had `running`. */
+export function flagsKeptIn(
+  { running, config }: Readonly<Record<'running' | 'config', string>>,
+  kept: KeptFlags,
+  digest: Digest,
+): KeptFlags {
+  const before = environmentIn(running);
+  const after = environmentIn(config);
+
+  return before === undefined || after === undefined ? kept : flagsKeptAfter({ before, after }, kept, digest);
+}
+
+export function hasTailscale(config: string): boolean {
+  return environmentIn(config) !== undefined;
 }
 
 function environmentIn(config: string): readonly string[] | undefined {

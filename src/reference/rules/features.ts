@@ -189,7 +189,7 @@ export const FEATURE_RULES = {
   ],
   'ts-edit-ignored': [
     'warning',
-    'The plan changes a setting that Tailscale reads only when the node logs in.',
+    'The plan changes, or an earlier run has changed, a setting that Tailscale reads only when the node logs in.',
     "Follow the finding's hint, which applies the setting with one more run.",
     'in-plan',
   ],

@@ -40,3 +40,31 @@ test('deleted routes are withdrawn, and stay so through the next edit', async ()
     );
   }
 });
+
+test.each([
+  ['taken back', ['acceptRoutes: true']],
+  [
+    'made by its hint',
+    [
+      'tags: [tag:a], acceptRoutes: true, authOnce: false, extraArgs: [--reset, --force-reauth]',
+      'tags: [tag:a], acceptRoutes: true',
+    ],
+  ],
+])('an ignored edit is named by its run and by later plans, until it is %s', async (_, cures) => {
+  const inside = await operatorWorld(file('acceptRoutes: true'));
+  await inside.apply();
+  let world = await operatorWorld(file('tags: [tag:a], acceptRoutes: true'), { inside });
+  const ignored = async () => (await world.plan()).plan.findings.filter(({ rule }) => rule === 'ts-edit-ignored');
+
+  const result = await world.apply();
+
+  expect(result).toMatchObject({ exit: 0, message: expect.stringMatching(/^home runs, but .* has ignored .*`tags`/) });
+  expect(await ignored()).toHaveLength(1);
+
+  for (const options of cures) {
+    world = await operatorWorld(file(options), { inside });
+    expect(await world.apply()).toMatchObject({ exit: 0, message: expect.stringMatching(/^home is up/) });
+  }
+
+  expect(await ignored()).toEqual([]);
+});
