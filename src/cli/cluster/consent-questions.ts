@@ -5,7 +5,7 @@ import {
   consentToken,
   isFirstInstall,
   lossSentences,
-  undoWarning,
+  approvalWarning,
   type Consent,
   type Plan,
 } from '../../lifecycle/core/index.ts';
@@ -69,7 +69,7 @@ export class ConsentQuestions {
     const open = (plan.consents ?? []).filter(({ need, givenAs }) => need !== 'override' && givenAs === undefined);
     return (
       plan.steps.length > 0 &&
-      undoWarning(plan) === undefined &&
+      approvalWarning(plan) === undefined &&
       open.every((one) => this.#asked.has(consentToken(one)))
     );
   }

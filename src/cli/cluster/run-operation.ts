@@ -5,7 +5,7 @@ import { optional } from '../../base/record.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import {
   isStopped,
-  undoWarning,
+  approvalWarning,
   type NodeDrill,
   type Operation,
   type Plan,
@@ -141,8 +141,8 @@ function createPrompts(
   // A plan passed with `--plan` counts as approved.
   const isApproved = flags.yes || options.request?.expected !== undefined;
   const approve = async (plan: Plan): Promise<boolean> => {
-    // The question for a consent has not named what the plan would undo.
-    const warning = undoWarning(plan);
+    // The question for a consent has not had this warning.
+    const warning = approvalWarning(plan);
     return (
       (questions.isApproved && warning === undefined) ||
       withViewPaused(() => askToRun(context, withoutTerminal, warning))

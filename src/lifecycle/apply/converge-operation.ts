@@ -24,7 +24,7 @@ import type { AssessTimeouts } from '../core/engine/assess.ts';
 import { runSteps, type Engine, type StepOutcome } from '../core/engine/engine.ts';
 import { runStepsWatched } from '../core/engine/stalled-nodes.ts';
 import { holdSteps, stepWindowState } from '../core/plan/held-steps.ts';
-import { skippedStepReasons, nodesText, nodesWithVerb, settingsText } from '../core/plan/pending-text.ts';
+import { skippedStepReasons, nodesWithVerb, settingsText } from '../core/plan/pending-text.ts';
 import { barringFindings, pendingDifferences, withoutSteps, type Plan } from '../core/plan/plan.ts';
 import { begunNodes, UNATTENDED_COMMAND } from '../core/plan/unattended.ts';
 import { planForNodes } from '../core/plan/waiting-nodes.ts';
@@ -35,6 +35,8 @@ import { keepDrained, recordInstallers } from '../talos-upgrade/index.ts';
 import { rebuildMarkOn, clearEndingNote, writeEndingNote, removeMarks, type RebuildScope } from '../teardown/index.ts';
 import { confirmUndone, findUndoneCommits, noteUndoing, recordCommit } from './applied-commits.ts';
 import { awaitEffects } from './await-effects.ts';
+import { findCausedFault, noteSentSettings } from './caused-faults.ts';
+import { changedClause } from '../core/runner/changes-made.ts';
 import { withFailedProbe } from './failed-probe.ts';
 import { withRebootForGrowth } from './growing-volumes.ts';
 import { endBeforeTransport, powersClusterOff, refusePartialMove } from './move-house.ts';
@@ -74,7 +76,7 @@ export function converge({ nodes, rebuilds }: ConvergeWork = {}): Operation {
     checkFiles: findRepositoryProblems,
     readFindings: async (deps, plan, signal, input) => [
       // A rebuild is meant to give an empty cluster, so unused backups are not reported.
-      ...(rebuilds === undefined ? await findUnusedBackup(deps, plan, signal) : []),
+      ...(rebuilds === undefined ? await findUnusedBackup(deps, plan, signal, input.observation) : []),
       ...findCheckoutBehind(deps, plan, input.observation),
       ...(await findUnusableCredentials(deps)),
       ...(await findUndoneCommits(deps, plan, signal, input)),
@@ -169,6 +171,7 @@ async function endRebuild({ parts: deps, input, signal }: Run, { nodes, rebuilds
 async function perform(run: Run, begun: ReadonlySet<string> = new Set()): Promise<readonly StepOutcome[]> {
   const { parts: deps, input, steps, request, signal } = run;
   await validateOnNodes(run);
+  noteSentSettings(run);
   // Record which settings come from the file before sending any, in case the run is killed.
   await deps.recordApplied?.('begun', input.observation, signal, steps);
   await recordInstallers(run);
@@ -229,7 +232,7 @@ async function finishRun(run: Run, { nodes, rebuilds }: ConvergeWork, wasHealthy
   // When a part of the cluster was left out, its health is reported but not waited for.
   const isWhole = barring === undefined && nodes === undefined && !holdsSecondNode && wasHealthy;
   const partialRunTimeoutMs = rebuilds !== undefined && barring === undefined ? REBUILT_TIMEOUT_MS : 0;
-  const { conditions, causes } = await deps.assess(
+  const { conditions, causes, evidence } = await deps.assess(
     { observation, plan },
     healthWaitPolicy(run, isWhole ? HEALTH_TIMEOUT_MS : partialRunTimeoutMs),
     signal,
@@ -237,26 +240,60 @@ async function finishRun(run: Run, { nodes, rebuilds }: ConvergeWork, wasHealthy
   // Omit `run-unfinished`, because the rebuild marks that cause it are removed right after this.
   Object.assign(progress, { conditions, causes: causes.filter(({ rule }) => rule !== 'run-unfinished') });
   if (barring)
-    return {
+    return withChanged(run, {
       exit: ERROR_CODES.refused.exit,
       message: barring.message,
       ...(barring.hint === undefined ? {} : { hint: barring.hint }),
-    };
+    });
   // Skip the checks of image and feature components while steps that may install them are deferred.
   const isAll = (plan.held ?? plan.left) === undefined;
   const judged = isAll ? progress.conditions : progress.conditions.filter(({ stage }) => stage !== 'parts');
   const first = judged.find((condition) => condition.state === 'failed');
   const unhealthy = isWhole ? unhealthyEnding(first, causes, plan) : undefined;
   if (unhealthy !== undefined) return withOpenConsents(unhealthy, plan);
+
+  const caused = findCausedFault(run, { causes, evidence });
+  if (caused !== undefined) return causedEnding(caused);
+
   progress.plan = await awaitEffects(run);
   const pending = pendingEnding(progress.plan, deps.cluster);
-  if (pending !== undefined) return { ...pending, message: [...changedText(run), pending.message].join('; ') };
-  if (nodes !== undefined) return { exit: 0, message: partialRunText(deps.cluster, nodes, first) };
+  if (pending !== undefined) return withChanged(run, pending);
+
+  const fault = causes.find(({ severity, rule }) => severity === 'error' && rule !== 'run-unfinished');
+  const faultText = first === undefined ? fault?.summary : unmetText(first);
+  if (nodes !== undefined) return { exit: 0, message: partialRunText(deps.cluster, nodes, faultText) };
+
+  // With `cni: none` the cluster is meant to wait for its owner, and the check says for what.
+  const awaited = conditions.find(({ name, state }) => name === 'nodes-ready' && state === 'waiting');
+  if (fault?.rule === 'cni-missing' && awaited !== undefined)
+    return { exit: 0, message: `${deps.cluster.name} is not ready yet: ${awaited.message}` };
+  if (faultText !== undefined)
+    return withChanged(run, { exit: 0, message: `${deps.cluster.name} is degraded: ${faultText}` });
+
+  return { exit: 0, message: upText(deps.cluster, conditions, progress.plan) };
+}
+
+function upText({ name }: Cluster, conditions: readonly Condition[], { findings }: Plan): string {
+  const ignored = findings.find(({ rule }) => rule === 'ts-edit-ignored');
+  if (ignored !== undefined) return `${name} runs, but ${ignored.message}`;
+
   const unmet = conditions.filter(({ state }) => state === 'waiting');
-  const remark =
-    causes.find(({ fails }) => fails !== undefined)?.summary ??
-    (unmet.find(({ isInProgress }) => !isInProgress) ?? unmet[0])?.message;
-  return { exit: 0, message: [`${deps.cluster.name} is up`, remark ?? []].flat().join('; ') };
+  const remark = (unmet.find(({ isInProgress }) => !isInProgress) ?? unmet[0])?.message;
+
+  return [`${name} is up`, remark ?? []].flat().join('; ');
+}
+
+/** For a closing line that tells of something else, and would leave open whether the run did anything. */
+function withChanged({ progress }: Run, ending: Ending): Ending {
+  return { ...ending, message: [...changedClause(progress.outcomes), ending.message].join('; ') };
+}
+
+function causedEnding({ summary, remedy }: Cause): Ending {
+  return {
+    exit: ERROR_CODES.failed.exit,
+    message: summary,
+    hint: `A setting that this run has sent causes that, and it stays in place. ${remedy}`,
+  };
 }
 
 /**
@@ -268,7 +305,8 @@ const SETTLE_MS = 90_000;
 const POD_CHECKS = new Set(['static-pods', 'control-plane-components', 'kube-proxy', 'coredns']);
 
 /** Decides how long a run waits for health at its end. It ignores advisory rules, and waits for starting pods even if `checksMs` is 0. */
-function healthWaitPolicy({ progress }: Run, checksMs: number): AssessTimeouts {
+function healthWaitPolicy(run: Run, checksMs: number): AssessTimeouts {
+  const { progress } = run;
   const isStarting = ({ name, state }: Condition): boolean =>
     name === 'pod-network' ? state === 'waiting' : checksMs === 0 && state === 'failed' && POD_CHECKS.has(name);
   return {
@@ -276,6 +314,7 @@ function healthWaitPolicy({ progress }: Run, checksMs: number): AssessTimeouts {
     causesMs: SETTLE_MS,
     isOpen: ({ causes, conditions, evidence }) =>
       (checksMs > 0 && causes.some(({ mayPass, fails }) => mayPass === true && fails === 'run')) ||
+      findCausedFault(run, { causes, evidence })?.mayPass === true ||
       (progress.outcomes.length > 0 && (conditions.some(isStarting) || hasUndecidedFailure(evidence))),
   };
 }
@@ -303,12 +342,6 @@ function withOpenConsents(ending: Ending, { consents = [] }: Plan): Ending {
     ...ending,
     hint: `A part of the file is not applied, since it needs your consent: ${open[0]?.loss}. ${command} applies it.`,
   };
-}
-
-/** Names what the run changed, as a prefix for the message about pending changes. Empty if nothing changed. */
-function changedText({ progress }: Run): readonly string[] {
-  const steps = progress.outcomes.flatMap(({ kind, step }) => (kind === 'done' && step.impact !== 'none' ? step : []));
-  return steps.length === 0 ? [] : [`changed ${nodesText(steps.flatMap(({ node }) => node ?? [])) || 'the cluster'}`];
 }
 
 function pendingEnding(plan: Plan, cluster: Cluster): Ending | undefined {
@@ -352,8 +385,8 @@ function pendingHint(plan: Plan): string {
 }
 
 /** The final message of a run on selected nodes, whose success says nothing about the whole cluster. */
-function partialRunText(cluster: Cluster, names: ReadonlySet<string>, failing: Condition | undefined): string {
+function partialRunText(cluster: Cluster, names: ReadonlySet<string>, fault: string | undefined): string {
   const chosen = cluster.nodes.filter(({ name }) => names.has(name)).map(({ name }) => name);
   const done = `nothing is left to do on ${chosen.join(', ')}`;
-  return failing === undefined ? done : `${done}; the cluster as a whole is not healthy: ${unmetText(failing)}`;
+  return fault === undefined ? done : `${done}; the cluster as a whole is not healthy: ${fault}`;
 }

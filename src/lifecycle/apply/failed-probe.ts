@@ -5,5 +5,9 @@ import type { Ending, Run } from '../core/runner/operation.ts';
 export function withFailedProbe({ parts }: Run, ending: Ending): Ending {
   const faults = probeFaults([], parts.tools.probes?.baseline ?? []);
   if (ending.exit !== 0 || faults.length === 0) return ending;
-  return { ...ending, message: `${ending.message}, but ${faultsText(faults)}`, next: 'ichor doctor --probe' };
+
+  const { name } = parts.cluster;
+  const state = ending.message.replace(`${name} is up`, `${name} matches the file`);
+
+  return { ...ending, message: `${state}, but ${faultsText(faults)}`, next: 'ichor doctor --probe' };
 }

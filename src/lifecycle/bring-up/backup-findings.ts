@@ -2,6 +2,7 @@
 import { goodBackups, timeText } from '../../backup/names.ts';
 import { messageOf } from '../../base/errors.ts';
 import { shellWord } from '../../base/shell-word.ts';
+import { nodeIn, type Observation } from '../../observe/facts/observation.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { Plan } from '../core/plan/plan.ts';
@@ -13,6 +14,7 @@ export async function findUnusedBackup(
   { cluster, listBackups, hasNewSecrets }: RunDeps,
   plan: Plan,
   signal: AbortSignal,
+  observation: Observation,
 ): Promise<readonly Finding[]> {
   if (listBackups === undefined || !plan.steps.some((step) => traitsOf(step).startsEtcd === 'empty')) return [];
   const risk = 'Unless a control plane still has etcd data, `ichor apply` creates a new, empty cluster';
@@ -25,7 +27,11 @@ export async function findUnusedBackup(
       ? ' That backup holds an outdated bundle, so pull the current bundle first.'
       : '';
     const hint = `If the data is lost, run \`ichor restore ${shellWord(newest.location)}\` instead.${caveat} \`ichor backup list\` shows the backups in the usual places, and with \`--from\` those elsewhere.`;
-    return [{ ...byRule('backup-exists'), message, hint }];
+    // Workers that outlived their control planes show that this is no new cluster, so the question before the run names the backup too.
+    const hasWorkers = cluster.nodes.some(
+      ({ name, role }) => role === 'worker' && nodeIn(observation, name)?.reached.kind === 'secure',
+    );
+    return [{ ...byRule('backup-exists'), message, hint, ...(hasWorkers && { subject: newest.location }) }];
   } catch (reason) {
     signal.throwIfAborted();
     // A cluster that never ran may have no bucket yet.

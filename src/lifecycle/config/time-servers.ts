@@ -20,6 +20,6 @@ export async function refuseSilentTimeServers(
   const why = await whyNoTimeServer(node, after);
   if (why === undefined) return;
   throw new IchorError('failed', `${node.name} cannot reach any of its new time servers (${why})`, {
-    hint: 'Neither this node nor any later one was changed. Correct the time servers in the file, and run this again.',
+    hint: 'Nothing was changed. Correct the time servers in the file, and run this again.',
   });
 }

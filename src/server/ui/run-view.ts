@@ -6,7 +6,14 @@ import { describeEvent, isWorthShowing } from '../../app/views/run-events.ts';
 import { boardRows } from '../../app/views/run-rows.ts';
 import { shortCommit } from '../../base/git-history.ts';
 import { groupBy, nodeNames } from '../../base/node-names.ts';
-import { kindOf, outcomeOf, withoutNodeName, type RunEvent, type RunExit } from '../../lifecycle/core/index.ts';
+import {
+  kindOf,
+  makesChange,
+  outcomeOf,
+  withoutNodeName,
+  type RunEvent,
+  type RunExit,
+} from '../../lifecycle/core/index.ts';
 import { stuckMachine, type BootStep, type Timelines } from '../../netboot/boot/timeline.ts';
 import type { Cluster } from '../../spec/model.ts';
 import type { Badge, BootsView, Lane, RunSummary, RunView, Span } from './model.ts';
@@ -64,7 +71,7 @@ export function runChanges(events: readonly RunEvent[]): string | undefined {
   );
   const done = events.flatMap((event) => (event.kind === 'step-done' ? [planned.get(event.step ?? '')] : []));
   if (done.includes(undefined)) return undefined;
-  const steps = done.flatMap((step) => (step === undefined || step.impact === 'none' ? [] : step));
+  const steps = done.flatMap((step) => (step !== undefined && makesChange(step) ? step : []));
   const subjects = [...groupBy(steps, (step) => (outcomeOf(step).isOfCluster ? undefined : step.node))];
   const parts = [
     ...groupBy(subjects, ([node, own]) =>

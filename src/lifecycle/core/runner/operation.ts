@@ -165,7 +165,7 @@ export interface RunDeps extends Pick<
     known: Planned,
     patience: AssessTimeouts,
     signal: AbortSignal,
-  ) => Promise<Pick<Assessment, 'conditions' | 'causes'>>;
+  ) => Promise<Pick<Assessment, 'conditions' | 'causes'> & Partial<Pick<Assessment, 'evidence'>>>;
 }
 
 /** The caller's options and callbacks for a run. */

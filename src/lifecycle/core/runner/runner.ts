@@ -16,7 +16,7 @@ import { approvedRound, type Session } from './approved-round.ts';
 import { openProbeMemory } from '../precautions/probe-note.ts';
 import { noteProbedRound } from '../precautions/probe-pods.ts';
 import { undoneText } from './undone-changes.ts';
-import { nodesText } from '../plan/pending-text.ts';
+import { withChangesNamed } from './changes-made.ts';
 import { ChangeLog } from '../engine/change-log.ts';
 import { mayHaveGatheredDns, spreadDns } from './spread-dns.ts';
 import { revertRound, withLateBreaks } from './revert-round.ts';
@@ -62,28 +62,18 @@ export async function runOperation(
     promptedConsents: new Set<string>(),
     promptedMs: 0,
   };
-  const ended = await runRounds(session).catch((reason: unknown): Ending =>
+  const called = new Set<Step>();
+  const ended = await runRounds(session, called).catch((reason: unknown): Ending =>
     signal.aborted ? { exit: 130, message: 'stopped', hint } : endingForError(reason),
   );
-  const ending = withWipesNamed(ended, progress);
+  const ending = withChangesNamed(ended, progress.outcomes, called);
   const { error: _, next: __, ...summary } = ending;
   const hints = [ending.hint, undoneText(progress.undone)].filter(Boolean);
   deps.emit({ kind: 'run-finished', ...summary, ...(hints.length > 0 && { hint: hints.join('\n') }) });
   return { ...ending, ...progress };
 }
 
-/** A guard that finds that nothing was changed knows only its own step or round. */
-function withWipesNamed(ending: Ending, { outcomes }: Progress): Ending {
-  const wiped = outcomes.flatMap(({ kind, step }) => {
-    const { wipes, destroys, resetsNode } = traitsOf(step);
-    return kind === 'done' && (wipes ?? destroys ?? resetsNode) ? (step.node ?? []) : [];
-  });
-  if (wiped.length === 0 || ending.hint === undefined) return ending;
-  const lead = `This run has already erased data on ${nodesText([...new Set(wiped)])}`;
-  return { ...ending, hint: ending.hint.replace('Nothing was changed.', `${lead}.`) };
-}
-
-async function runRounds(session: Session): Promise<Ending> {
+async function runRounds(session: Session, called: Set<Step>): Promise<Ending> {
   const { parts, operation, request, progress, signal } = session;
   let [rounds, idle, stages] = [0, 0, 0];
   const maxRounds = MAX_ROUNDS + (operation.goesOn === undefined ? 0 : PREPARING_ROUNDS);
@@ -92,7 +82,12 @@ async function runRounds(session: Session): Promise<Ending> {
     const { plan, input } = reading;
     // Allow an extra round for each stage of the upgrade path.
     stages = Math.max(stages, plan.path?.length ?? 0);
-    const engine = { ...parts, cluster: fleetOf(input), ...optional('deadlineHint', operation.stoppedHint) };
+    const engine = {
+      ...parts,
+      cluster: fleetOf(input),
+      onCalled: (step: Step) => void called.add(step),
+      ...optional('deadlineHint', operation.stoppedHint),
+    };
     const run: Run = { ...reading, parts, request, engine, steps, progress, signal };
     if (plan.steps.length === 0)
       return operation.idle === undefined ? endRun(operation, run) : { exit: 0, message: operation.idle };
@@ -140,7 +135,11 @@ async function perform(operation: Operation, run: Run, preparing: readonly Step[
   if (preparing.length > 0) return runSteps(engine, preparing, signal);
   if (operation.perform !== undefined) return operation.perform(run);
   const measurement = await operation.measure?.(run);
-  const outcomes = await runSteps({ ...engine, ...optional('onCalled', measurement?.onCalled) }, steps, signal);
+  const onCalled = (step: Step): void => {
+    engine.onCalled?.(step);
+    measurement?.onCalled(step);
+  };
+  const outcomes = await runSteps({ ...engine, onCalled }, steps, signal);
   await measurement?.end(outcomes);
   return outcomes;
 }

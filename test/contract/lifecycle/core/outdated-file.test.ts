@@ -7,7 +7,7 @@ import { shortCommit } from '../../../../src/base/git-history.ts';
 import { stderrColours } from '../../../../src/cli/output.ts';
 import { renderEnding } from '../../../../src/cli/terminal/run-ending.ts';
 import { getRecord, putRecord, RECORDS, removeRecord } from '../../../../src/kubernetes/records.ts';
-import { undoWarning } from '../../../../src/lifecycle/core/index.ts';
+import { approvalWarning } from '../../../../src/lifecycle/core/index.ts';
 import { operations } from '../../../../src/lifecycle/subjects.ts';
 import { CommandFolder, silentContext } from '../../../support/cli-in-process.ts';
 import { FILE, line } from '../../../support/edited-cluster.ts';
@@ -201,7 +201,7 @@ describe('two clones of one cluster file', { timeout: 300_000 }, () => {
     await apply(bob);
     anna.commit({ 'cluster.yaml': `# Our cluster\n${CLUSTER}` });
 
-    expect(undoWarning((await (await command(anna)).plan()).plan)).toContain('vm.swappiness');
+    expect(approvalWarning((await (await command(anna)).plan()).plan)).toContain('vm.swappiness');
     expect(await lastLine()).toMatch(
       new RegExp(`^This run undid what bob applied from commit ${commit}: .*vm.swappiness.*git pull.*ichor apply`),
     );

@@ -1,0 +1,50 @@
+/** Says what a run has changed. A guard knows only its own step or round, so the run has the last word on its sentence. */
+import type { StepOutcome } from '../engine/engine.ts';
+import { nodesText } from '../plan/pending-text.ts';
+import { revertIdOf } from '../step/revert-change.ts';
+import { onlyWaits, traitsOf } from '../step/step-kind.ts';
+import type { Step } from '../step/step.ts';
+import type { Ending } from './operation.ts';
+
+/** The sentences by which an error says that the run has spared something. */
+const NO_CHANGE = /Nothing was changed\.|This run changed nothing\.|Later nodes were not changed\./;
+
+/** False for a step that only waits, tests or takes a backup. */
+export function makesChange(step: Step): boolean {
+  return step.impact !== 'none' && !onlyWaits(step) && traitsOf(step).isPrecaution !== true;
+}
+
+/** `changed cp-1, w-1`, as a clause for a closing line. Empty if no step has changed anything. */
+export function changedClause(outcomes: readonly StepOutcome[]): readonly string[] {
+  const steps = outcomes.flatMap(({ kind, step }) => (kind === 'done' && makesChange(step) ? step : []));
+
+  return steps.length === 0 ? [] : [`changed ${subjectsText(steps)}`];
+}
+
+/** Corrects a hint's claim that nothing was changed. `called` has the steps whose calls were accepted, or may have arrived. */
+export function withChangesNamed(ending: Ending, outcomes: readonly StepOutcome[], called: ReadonlySet<Step>): Ending {
+  if (ending.hint === undefined || !NO_CHANGE.test(ending.hint)) return ending;
+
+  const done = outcomes.flatMap(({ kind, step }) => (kind === 'done' ? step : []));
+  const wiping = done.filter((step) => erases(step) && step.node !== undefined);
+  // The step that has failed speaks for itself: it may have taken its own call back.
+  const failed = outcomes.find((outcome) => outcome.kind === 'failed' && outcome.error === ending.error)?.step;
+  const isTakenBack = (step: Step): boolean =>
+    traitsOf(step).takesChangeBack === true || done.some(({ id }) => id === revertIdOf(step));
+  const changing = [...called].filter((step) => step !== failed && makesChange(step) && !isTakenBack(step));
+  if (wiping.length + changing.length === 0) return ending;
+
+  const did = wiping.length > 0 ? `erased data on ${subjectsText(wiping)}` : `changed ${subjectsText(changing)}`;
+
+  return { ...ending, hint: ending.hint.replace(NO_CHANGE, `This run has already ${did}.`) };
+}
+
+function erases(step: Step): boolean {
+  const { wipes, destroys, resetsNode } = traitsOf(step);
+
+  return Boolean(wipes ?? destroys ?? resetsNode);
+}
+
+function subjectsText(steps: readonly Step[]): string {
+  return nodesText([...new Set(steps.flatMap(({ node }) => node ?? []))]) || 'the cluster';
+}
