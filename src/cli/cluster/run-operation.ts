@@ -6,7 +6,7 @@ import { shellWord } from '../../base/shell-word.ts';
 import {
   barringFindings,
   isStopped,
-  undoWarning,
+  approvalWarning,
   type NodeDrill,
   type Operation,
   type Plan,
@@ -142,8 +142,8 @@ function createPrompts(
   // A plan passed with `--plan` counts as approved.
   const isApproved = flags.yes || options.request?.expected !== undefined;
   const approve = async (plan: Plan): Promise<boolean> => {
-    // The question for a consent has not named what the plan would undo.
-    const warning = undoWarning(plan);
+    // The question for a consent has not had this warning.
+    const warning = approvalWarning(plan);
     return (
       (questions.isApproved && warning === undefined) ||
       withViewPaused(() => askToRun(context, withoutTerminal, warning))
