@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import type { Resource } from '../../talos-api/resource.ts';
 import { effectiveConfig } from '../../talos/effective/effective-config.ts';
 import { unappliedArguments } from './pod-arguments.ts';
 
@@ -17,8 +18,8 @@ test.each([
   ["Talos' own value in its place", { 'tls-min-version': 'VersionTLS12' }, ['tls-min-version']],
   ['no such argument', { 'event-ttl': '2h' }, ['event-ttl']],
 ])('a manifest with %s', (_, extraArgs, unapplied) => {
-  const pod = { name: 'kube-apiserver', wanted: { spec: { spec: { containers: [{ command: COMMAND }] } } } };
+  const wanted = { spec: { spec: { containers: [{ command: COMMAND }] } } } as Resource;
   const config = effectiveConfig([{ machine: { type: 'controlplane' }, cluster: { apiServer: { extraArgs } } }]);
 
-  expect(unappliedArguments(pod, config)).toEqual(unapplied);
+  expect(unappliedArguments({ name: 'kube-apiserver', wanted }, config)).toEqual(unapplied);
 });
