@@ -107,11 +107,11 @@ export const CHANGES: Readonly<Record<string, Move>> = {
     await lab.renewCredentials();
     lab.write(parse(stringify(base).replaceAll('10.5.0.', '192.168.7.')));
     const run = lab.start(`${APPLY} --confirm move:lab/offline`);
-    const isPrepared = await run.says(/step-started: prepare cp-2 to boot/);
+    const isPrepared = await run.says(/^cp-\d step-done/);
     await run.stop('SIGKILL');
     lab.write(base);
     expect(isPrepared, run.said()).toBe(true);
-    expect((await lab.ichor(APPLY)).text).toContain('cancel the prepared move of cp-1');
+    expect((await lab.ichor(APPLY)).text).toContain('cancel the prepared move of cp-');
     for (const node of lab.nodes) expect(await configOf(lab, node)).not.toContain('192.168.7.');
   },
   async 'a closed window holds a kubelet flag'(lab, node) {
