@@ -49,6 +49,7 @@ function fleet(first: string[] = []) {
         spec: state.spec,
         plan: { steps, differences: [], findings: [] },
         observation: seen(),
+        evidence: {},
         conditions: [],
         ...more.poll,
       };

@@ -6,6 +6,7 @@ import { counted } from '../../base/plural.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { monotonic } from '../../base/system.ts';
 import { isSettled } from '../../health/health.ts';
+import { faultsText } from '../../health/pod-probe/comparison.ts';
 import {
   barringFindings,
   isEmpty,
@@ -94,7 +95,8 @@ class Decision {
     const behind = await this.#staleCommitStatus();
     if (behind !== undefined) return this.#hold(behind);
     const { plan, conditions } = poll;
-    if (isEmpty(plan) && barringFindings(plan).length === 0 && isSettled(conditions)) return this.#noteApplied();
+    const isHealthy = isSettled(conditions) && this.#failedPodTest() === undefined;
+    if (isEmpty(plan) && barringFindings(plan).length === 0 && isHealthy) return this.#noteApplied();
     if (this.#currentRecord?.state === 'failed')
       return this.#hold(this.#failure(this.#currentRecord.message ?? '', this.#currentRecord));
     this.#beforeUpgrade = this.#currentRecord?.beforeUpgrade;
@@ -111,6 +113,13 @@ class Decision {
     const rollout = { ...this.#options, states: this.#options.states(), records: environment.store.records };
     const why = this.#currentRecord === undefined ? await rolloutWaitReason(state, rollout) : undefined;
     return why === undefined ? this.#run() : this.#hold({ state: 'waiting', message: why });
+  }
+
+  /** Pods that were started before a change may still work, so no condition shows this. */
+  #failedPodTest(): string | undefined {
+    const failed = this.#context.poll.evidence.kubernetes?.failedTests ?? [];
+
+    return failed.length === 0 ? undefined : faultsText(failed);
   }
 
   /** The stored record, if it is for this revision. */
@@ -244,7 +253,8 @@ class Decision {
     if (rest !== undefined)
       return { state: rest.state, message: rest.message, fix: this.#manualFixText(rest.confirm, rest.hint) };
     const unsettled = this.#context.poll.conditions.find((condition) => !isSettled([condition]));
-    const why = unsettled === undefined ? '' : `: ${unsettled.title}: ${unsettled.message}`;
+    const fault = unsettled === undefined ? this.#failedPodTest() : `${unsettled.title}: ${unsettled.message}`;
+    const why = fault === undefined ? '' : `: ${fault}`;
     return { state: 'waiting', message: `nothing is left to run, but the cluster is not healthy yet${why}` };
   }
 
