@@ -34,27 +34,13 @@ export async function attempt(
   options: AttemptOptions = {},
 ): Promise<Attempt> {
   const { host, superseded } = turn;
-  // A newer version of the cluster files aborts a full run, but not a run that only cleans up.
-  const outdated = new AbortController();
-  const stop = (): void => outdated.abort(superseded.reason);
-  if (work === 'all' && superseded.aborted) stop();
-  if (work === 'all') superseded.addEventListener('abort', stop, { once: true });
+  const result = await runUnattended(turn, work, options);
 
-  // Only this run has the former config, so newer files wait for its way back.
-  const onFailure = (message: string): void => {
-    if (turn.poll.spec.limits.onFailure === 'revert') superseded.removeEventListener('abort', stop);
-    options.onFailure?.(message);
-  };
-
-  const signal = AbortSignal.any([host.signal, outdated.signal]);
-  const result = await runUnattended({ ...turn, host: { ...host, signal } }, work, { ...options, onFailure });
-  superseded.removeEventListener('abort', stop);
-
-  return result.kind === 'interrupted' && !host.signal.aborted && signal.aborted ? { kind: 'superseded' } : result;
+  return result.kind === 'interrupted' && !host.signal.aborted && superseded.aborted ? { kind: 'superseded' } : result;
 }
 
 async function runUnattended(
-  { host, poll, state, environment }: ActorContext,
+  { host, poll, state, environment, superseded }: ActorContext,
   work: 'all' | 'leftovers',
   { hold, onFailure }: AttemptOptions,
 ): Promise<Attempt> {
@@ -77,6 +63,8 @@ async function runUnattended(
   try {
     const result = await operate(host, { cluster: poll.spec, environment, sink }, operation, {
       commit: state.revision,
+      // A newer version of the cluster files ends a full run, but not a run that only cleans up.
+      windDown: work === 'all' ? superseded : undefined,
     });
     return classifyRunResult(result, hasBegun);
   } catch (reason) {

@@ -3,6 +3,7 @@ import { isInTryMode, readActiveAndStoredConfigs } from '../../../talos-api/reso
 import { rebootsNode } from '../plan/disruption-order.ts';
 import { openNode } from '../step/change-node.ts';
 import type { StepTools } from '../step/step-context.ts';
+import { traitsOf } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
 import { revertsOnFailure, wayBackOf } from '../step/way-back.ts';
 import type { Break, BreakWatch } from './break-watch.ts';
@@ -22,13 +23,39 @@ export class ChangeLog {
   readonly #formerConfigs = new Map<Step, string>();
   readonly #changes = new Map<Step, Change>();
 
-  constructor(tools: Pick<StepTools, 'cluster' | 'reach'>) {
+  readonly #windDown: AbortSignal | undefined;
+
+  constructor(tools: Pick<StepTools, 'cluster' | 'reach'>, windDown?: AbortSignal) {
     this.#tools = tools;
+    this.#windDown = windDown;
   }
 
   /** The steps whose calls have reached their nodes, or may have, in the order of those calls. */
   get changes(): readonly Change[] {
     return [...this.#changes.values()];
+  }
+
+  /** The changes that have a way back. */
+  get revertible(): readonly Change[] {
+    return this.changes.filter(({ former }) => former !== undefined);
+  }
+
+  /** Runs a step. If the run winds down, the step is interrupted, unless it has sent a change that has a way back, or judges those changes. */
+  async runStep<T>(step: Step, signal: AbortSignal, run: (signal: AbortSignal) => Promise<T>): Promise<T> {
+    const windDown = this.#windDown;
+    if (windDown === undefined || traitsOf(step).judgesResult === true) return run(signal);
+
+    const leftOut = new AbortController();
+    const leaveOut = (): void => {
+      if (this.#changes.get(step)?.former === undefined) leftOut.abort(windDown.reason);
+    };
+
+    if (windDown.aborted) leaveOut();
+    windDown.addEventListener('abort', leaveOut);
+
+    return run(AbortSignal.any([signal, leftOut.signal])).finally(() =>
+      windDown.removeEventListener('abort', leaveOut),
+    );
   }
 
   /** Call it before each try of the step's action. False if the step has to wait, since it would have no way back. */

@@ -153,7 +153,7 @@ async function runInTurn(
       kind,
       prefetched: prefetch?.take,
     });
-    outcome = await stepRun.run(signal);
+    outcome = await (engine.changes?.runStep(step, signal, (own) => stepRun.run(own)) ?? stepRun.run(signal));
     const isDone = outcome.kind === 'done';
     for (const message of (await kind.afterwards?.(step, engine.tools, isDone, stepRun.latestObservation)) ?? [])
       engine.emit(

@@ -21,14 +21,22 @@ export interface HeldEdit {
 export const WHY_HELD =
   'it has broken a node and was taken back, so it waits until the file changes it or a person applies it';
 
-export function heldEditOf(step: Step, input: PlanInput): HeldEdit {
+/** If a `component` has broken, only the settings that restart it are held. */
+export function heldEditOf(step: Step, input: PlanInput, component?: string): HeldEdit {
   const node = step.node ?? '';
   const target = upgradeTargetOf(step);
 
   // The settings that came with an image are not what is known to be wrong.
   if (target !== undefined) return { node, settings: {}, target };
 
-  return { node, settings: valueDigests(input, node, traitsOf(step).sends ?? []) };
+  const { sends = [] } = traitsOf(step);
+  const seen = nodeIn(input.observation, node);
+  const differences = (seen && valueOf(seen.facts.config))?.differences ?? [];
+  const suspects = sends.filter((sent) =>
+    differences.some(({ place, effect }) => place === sent && effect?.services?.some((name) => name === component)),
+  );
+
+  return { node, settings: valueDigests(input, node, suspects.length > 0 ? suspects : sends) };
 }
 
 /** The same on all nodes that get the same image or version. */

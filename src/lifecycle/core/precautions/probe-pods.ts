@@ -87,8 +87,12 @@ async function keepBaseline(memory: ProbeMemory): Promise<void> {
 
 /** Never stops the run, which may be the repair. */
 async function probeBefore(args: ProbeArguments, context: StepContext, memory: ProbeMemory): Promise<ActionOutcome> {
-  const reused = args.isFresh === true ? undefined : memory.inherited;
-  const results = reused ?? (await probe(context, args.omits));
+  const inherited = args.isFresh === true ? undefined : memory.inherited;
+  // A run takes back only what it has broken itself, so with a way back it also needs the present state.
+  const isDue = inherited === undefined || revertsOnFailure(context.cluster);
+  const present = isDue ? await probe(context, args.omits) : [];
+  const reused = present.length > 0 ? undefined : inherited;
+  const results = reused ?? present;
   memory.baseline = results;
   await keepBaseline(memory);
   const evidence =

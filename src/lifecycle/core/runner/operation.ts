@@ -188,6 +188,8 @@ export interface RunRequest {
   readonly askToWait?: AskToWait;
   /** Called right before steps are run, to prepare what they need from outside of the cluster. Rejects when that fails. */
   readonly prepare?: (steps: readonly Step[], signal: AbortSignal) => Promise<void>;
+  /** Stops the run, but only after it has judged the changes that it has sent and could take back. */
+  readonly windDown?: AbortSignal | undefined;
   /** Receives messages about the run that belong to no step. */
   readonly onNote?: (text: string) => void;
 }

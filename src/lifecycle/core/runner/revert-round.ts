@@ -15,7 +15,7 @@ import { makeRevertStep, revertIdOf } from '../step/revert-change.ts';
 import { kindOf, traitsOf } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
 import { BrokenError, revertsOnFailure } from '../step/way-back.ts';
-import type { Ending, Run } from './operation.ts';
+import type { Ending, Progress, Run } from './operation.ts';
 import { chooseForCluster, chooseForNodes, stepsToAwait, type RevertChoice } from './revert-choice.ts';
 import { wholeRequest } from '../engine/step-polling.ts';
 import { rebootsNode } from '../plan/disruption-order.ts';
@@ -94,7 +94,8 @@ export async function revertRound(
   if (choice.reverted.length === 0)
     return withHints(failure, [failure.hint, 'Nothing was taken back.', ...keptTexts(choice)]);
 
-  run.progress.heldEdits = choice.reverted.map(({ step }) => heldEditOf(step, run.input));
+  const followsRun = run.parts.tools.probes?.inherited !== undefined;
+  run.progress.heldEdits = choice.reverted.map(({ step, broke }) => heldEditOf(step, run.input, broke?.component));
   await keepEvidence(run, choice.reverted);
 
   const results = [...(await runSteps(run.engine, revertSteps(run, choice.reverted, outcomes), run.signal))];
@@ -103,7 +104,19 @@ export async function revertRound(
   run.progress.outcomes = [...run.progress.outcomes, ...results];
   run.signal.throwIfAborted();
 
-  return describeResult(failure, { choice, log, results });
+  return describeResult(failure, { choice, log, results, followsRun });
+}
+
+/** For a run that is interrupted: what becomes of the changes that only it could have taken back. Undefined if it has none. */
+export function lostWayBackHint(log: ChangeLog | undefined, { outcomes }: Progress): string | undefined {
+  const isBack = ({ step }: Change): boolean =>
+    outcomes.some((outcome) => outcome.kind === 'done' && outcome.step.id === revertIdOf(step));
+  const left = log?.revertible.filter((change) => !isBack(change)) ?? [];
+  if (log === undefined || left.length === 0) return undefined;
+
+  return hasBreak(log, outcomes) || outcomes.some(({ kind }) => kind === 'failed')
+    ? `The failed change may still be on ${nodesOf(left)}, and no later run takes it back. Correct the edit in the file, and run \`ichor apply\`.`
+    : `Run the same command again to continue. It cannot take back what this run has changed on ${nodesOf(left)}.`;
 }
 
 /** A fault that fails the pod test whatever the configs are. */
@@ -173,9 +186,11 @@ interface Result {
   readonly choice: RevertChoice;
   readonly log: ChangeLog;
   readonly results: readonly StepOutcome[];
+  /** An earlier run has left its change unfinished. */
+  readonly followsRun: boolean;
 }
 
-function describeResult(failure: Ending, { choice, log, results }: Result): Ending {
+function describeResult(failure: Ending, { choice, log, results, followsRun }: Result): Ending {
   const isBack = ({ step }: Change): boolean =>
     results.some((result) => result.kind === 'done' && result.step.id === revertIdOf(step));
   const back = choice.reverted.filter(isBack);
@@ -190,7 +205,8 @@ function describeResult(failure: Ending, { choice, log, results }: Result): Endi
   ];
 
   return withHints({ ...failure, message: sentences.filter(Boolean).join('. ') }, [
-    isComplete && keeping.length === 0 && 'No node has the change.',
+    isComplete && keeping.length === 0 && !followsRun && 'No node has the change.',
+    followsRun && 'What an earlier run has changed stays.',
     isComplete && keeping.length > 0 && `The change stays on ${nodesOf(keeping)}.`,
     !isComplete && `The way back is not tried again, and the change may still be on ${nodesOf(keeping)}.`,
     ...keptTexts(choice),

@@ -17,9 +17,9 @@ import { openProbeMemory } from '../precautions/probe-note.ts';
 import { noteProbedRound } from '../precautions/probe-pods.ts';
 import { undoneText } from './undone-changes.ts';
 import { withChangesNamed } from './changes-made.ts';
-import { ChangeLog } from '../engine/change-log.ts';
 import { mayHaveGatheredDns, spreadDns } from './spread-dns.ts';
-import { revertRound, withLateBreaks } from './revert-round.ts';
+import { lostWayBackHint, revertRound, withLateBreaks } from './revert-round.ts';
+import { WindDown } from './wind-down.ts';
 
 /** Several rounds may be needed, since some facts can be read only after an earlier round has reached the machine. */
 const MAX_ROUNDS = 5;
@@ -34,8 +34,10 @@ export async function runOperation(
   deps: RunDeps,
   operation: Operation,
   request: RunRequest,
-  signal: AbortSignal,
+  interrupt: AbortSignal,
 ): Promise<RunResult> {
+  const windDown = new WindDown(interrupt, request.windDown);
+  const { signal } = windDown;
   const progress: Progress = { outcomes: [], conditions: [] };
   deps.emit({
     kind: 'run-started',
@@ -63,8 +65,10 @@ export async function runOperation(
     promptedMs: 0,
   };
   const called = new Set<Step>();
-  const ended = await runRounds(session, called).catch((reason: unknown): Ending =>
-    signal.aborted ? { exit: 130, message: 'stopped', hint } : endingForError(reason),
+  const ended = await runRounds(session, called, windDown).catch((reason: unknown): Ending =>
+    signal.aborted
+      ? { exit: 130, message: 'stopped', hint: lostWayBackHint(windDown.log, progress) ?? hint }
+      : endingForError(reason),
   );
   const ending = withChangesNamed(ended, progress.outcomes, called);
   const { error: _, next: __, ...summary } = ending;
@@ -73,7 +77,7 @@ export async function runOperation(
   return { ...ending, ...progress };
 }
 
-async function runRounds(session: Session, called: Set<Step>): Promise<Ending> {
+async function runRounds(session: Session, called: Set<Step>, windDown: WindDown): Promise<Ending> {
   const { parts, operation, request, progress, signal } = session;
   let [rounds, idle, stages] = [0, 0, 0];
   const maxRounds = MAX_ROUNDS + (operation.goesOn === undefined ? 0 : PREPARING_ROUNDS);
@@ -95,9 +99,10 @@ async function runRounds(session: Session, called: Set<Step>): Promise<Ending> {
     const preparing = preparingSteps(steps);
     if (preparing.length === 0) await noteProbedRound(steps, parts.tools.probes);
     // Only an operation that applies the file has changes to take back.
-    const changes = operation.converges === true ? new ChangeLog(parts.tools) : undefined;
+    const changes = operation.converges === true ? windDown.beginRound(parts.tools) : undefined;
     const performed = await perform(operation, { ...run, engine: { ...engine, changes } }, preparing);
-    const outcomes = changes === undefined ? performed : await withLateBreaks(run, changes, performed);
+    const tested = await windDown.withClosingTest(run, performed);
+    const outcomes = changes === undefined ? tested : await withLateBreaks(run, changes, tested);
     session.approval?.noteRound(steps, outcomes);
     progress.outcomes = [...progress.outcomes, ...outcomes];
     signal.throwIfAborted();
@@ -107,6 +112,8 @@ async function runRounds(session: Session, called: Set<Step>): Promise<Ending> {
       if (preparing.length === 0) await operation.afterFailure?.(run, outcomes);
       return withClosingAdvice(ending, operation, run);
     }
+    windDown.endRound();
+    signal.throwIfAborted();
     if (operation.endsAfter?.(plan) === true) return operation.end(run);
     if (operation.converges !== true && preparing.length === 0 && operation.goesOn?.(plan) !== true)
       return endRun(operation, run);

@@ -109,3 +109,61 @@ test('a watcher whose user has reverted the commit leaves the image that does no
   expect(log).toContain('apply-applied');
   expect(node.simulation('home').faults.calls.get('node-0 Rollback')).toBe(1);
 }, 600_000);
+
+const SYSCTL = { machine: { sysctls: { 'vm.max_map_count': '262144' } } };
+
+/** Commits the edit, and adds a harmless one as soon as the node has taken it. Returns the log up to the expected line. */
+async function withSecondCommit(limits: string, edit: object, expected: RegExp) {
+  const node = await watchedNode();
+  node.commit(limits, edit);
+  const watch = await node.watch('--apply');
+  const deadline = node.clock.now() + 20 * MINUTE;
+  const until = (line: RegExp): Promise<unknown> =>
+    node.clock.until(() => watch.lines.some((text) => line.test(text)) || node.clock.now() > deadline);
+
+  await until(/change-config\S+ accepted/);
+  node.commit(limits, edit, SYSCTL);
+  await until(expected);
+  await watch.looks('home', 3);
+  await watch.stop();
+
+  return { node, log: watch.lines.filter((text) => !text.includes('"debug"')).join('\n') };
+}
+
+test.each([BREAKING_EDITS.auditFormat, BREAKING_EDITS.dnsAddress])(
+  'a second commit waits until the edit that breaks $breaks is taken back, and is then applied without it',
+  async ({ patch, mark }) => {
+    const { node, log } = await withSecondCommit(KEY, patch, /apply-held/);
+
+    expect(log).toMatch(/taken back on node-0[^]*apply-held/);
+    expect(node.config()).not.toContain(mark.replace(':', ''));
+    expect(node.config()).toContain('vm.max_map_count');
+  },
+  600_000,
+);
+
+test('a second commit follows a sound edit, and nothing is taken back', async () => {
+  const { node, log } = await withSecondCommit(KEY, CORRECTED, /apply-applied/);
+
+  expect(log).toContain('apply-applied');
+  expect(log).not.toMatch(/take back|apply-failed/);
+  expect(node.config()).toMatch(/512Mi[^]*vm.max_map_count|vm.max_map_count[^]*512Mi/);
+}, 600_000);
+
+test('after a failed pod test, a cluster that matches the file is not called applied', async () => {
+  const node = await watchedNode();
+  node.commit('', BREAKING_EDITS.dnsAddress.patch);
+
+  expect(await node.watchUntil(/apply-failed/)).not.toMatch(/apply-applied|alert-resolved/);
+}, 600_000);
+
+test('a harmless setting of the same commit is not held, and its next value does not release the crash', async () => {
+  const node = await watchedNode();
+  node.commit(KEY, BREAKING, SYSCTL);
+  await node.watchUntil(/apply-failed.*taken back/);
+
+  node.commit(KEY, BREAKING, { machine: { sysctls: { 'vm.max_map_count': '524288' } } });
+
+  expect(await node.watchUntil(/apply-held/)).not.toContain('restarts kubelet');
+  expect(node.config()).toContain('524288');
+}, 600_000);

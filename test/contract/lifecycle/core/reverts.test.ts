@@ -233,10 +233,58 @@ test('an interruption takes nothing back', async () => {
   const stop = new AbortController();
   const world = await withEventAt(withPatches(`${FILES.three}${KEY}`, reservation.patch), SENT, () => stop.abort());
 
-  expect((await world.apply(stop.signal)).exit).toBe(130);
+  const { exit, hint } = await world.apply(stop.signal);
 
+  expect(exit).toBe(130);
+  expect(hint).toContain('It cannot take back what this run has changed on cp-1');
   expect(await nodesWith(world, reservation.mark)).toEqual(['cp-1']);
 });
+
+test('an interruption after the failure says that the change stays, and does not advise the same file', async () => {
+  const stop = new AbortController();
+  const text = withPatches(`${FILES.three}${KEY}`, reservation.patch);
+  const world = await withEventAt(text, /^step-failed/, () => stop.abort());
+
+  const { hint } = await world.apply(stop.signal);
+
+  expect(hint).toMatch(/^The failed change may still be on cp-1.*Correct the edit/);
+});
+
+test('a run that goes on after an interruption takes its own changes back, and says that the earlier ones stay', async () => {
+  const stop = new AbortController();
+  const text = withPatches(`${FILES.three}${KEY}`, dnsAddress.patch);
+  const first = await withEventAt(text, /^step-done change-config\/cp-1/, () => stop.abort());
+  await first.apply(stop.signal);
+  const second = await operatorWorld({ text }, { inside: first });
+
+  const { hint } = await second.apply();
+
+  expect(await nodesWith(second, dnsAddress.mark)).toEqual(['cp-1']);
+  expect(hint).toContain('What an earlier run has changed stays.');
+  expect(hint).not.toContain('No node has the change');
+});
+
+test.each([
+  ['a sound change', { machine: { kubelet: { extraConfig: { maxPods: 99 } } } }, 'maxPods: 99', 130, ['cp-1']],
+  ['a crash', reservation.patch, reservation.mark, 3, []],
+  ['broken DNS', dnsAddress.patch, dnsAddress.mark, 3, []],
+])(
+  'a run that winds down after %s judges the changed node, and changes no other',
+  async (_, patch, mark, exit, keeping) => {
+    const windDown = new AbortController();
+    const world = await withEventAt(withPatches(`${FILES.three}${KEY}`, patch), /^step-waiting change-config/, () =>
+      windDown.abort(),
+    );
+
+    const result = await world.using((opened) =>
+      opened.apply({ windDown: windDown.signal }, new AbortController().signal),
+    );
+
+    expect(result.exit, result.message).toBe(exit);
+    expect(await nodesWith(world, mark)).toEqual(keeping);
+    expect(world.changes().filter((call) => !call.startsWith('cp-1 '))).toEqual([]);
+  },
+);
 
 const SOUND_FOR_ETCD = { cluster: { etcd: { extraArgs: { 'heartbeat-interval': '150' } } } };
 const WITH_NEW_ETCD = FILES.three.replaceAll('role: controlplane', `$&, patches: [${JSON.stringify(SOUND_FOR_ETCD)}]`);

@@ -1,0 +1,61 @@
+/**
+ * Ends a run early without losing its way back. Only the run has a node's former config, so the changes that it has sent are still judged, and
+ * taken back if they have broken something. No further change begins.
+ */
+import { ChangeLog } from '../engine/change-log.ts';
+import { runSteps, type StepOutcome } from '../engine/engine.ts';
+import { probePods } from '../precautions/probe-pods.ts';
+import type { StepTools } from '../step/step-context.ts';
+import { traitsOf } from '../step/step-kind.ts';
+import type { Run } from './operation.ts';
+
+export class WindDown {
+  /** The run's signal. A request to wind down aborts it as soon as no change awaits its verdict. */
+  readonly signal: AbortSignal;
+  readonly #request: AbortSignal | undefined;
+  readonly #stop = new AbortController();
+  #log: ChangeLog | undefined;
+
+  constructor(signal: AbortSignal, request: AbortSignal | undefined) {
+    this.signal = request === undefined ? signal : AbortSignal.any([signal, this.#stop.signal]);
+    this.#request = request;
+
+    request?.addEventListener('abort', () => this.#stopIfIdle(), { once: true });
+    this.#stopIfIdle();
+  }
+
+  /** The log of the round in progress. */
+  get log(): ChangeLog | undefined {
+    return this.#log;
+  }
+
+  beginRound(tools: StepTools): ChangeLog {
+    return (this.#log = new ChangeLog(tools, this.#request));
+  }
+
+  /** Call it once the round's changes have passed. */
+  endRound(): void {
+    this.#log = undefined;
+    this.#stopIfIdle();
+  }
+
+  /** Runs the round's closing pod test if the steps that were left out have blocked it. */
+  async withClosingTest(run: Run, outcomes: readonly StepOutcome[]): Promise<readonly StepOutcome[]> {
+    if (this.#request?.aborted !== true || this.signal.aborted) return outcomes;
+    if (outcomes.some(({ kind }) => kind === 'failed')) return outcomes;
+
+    const blocked = outcomes.flatMap(({ kind, step }) => (kind === 'blocked' ? step : []));
+    const tests = probePods.among(blocked).filter((step) => traitsOf(step).judgesResult);
+    const results = await runSteps(
+      run.engine,
+      tests.map((step) => ({ ...step, waitsFor: [] })),
+      this.signal,
+    );
+
+    return [...outcomes.filter(({ step }) => !tests.some(({ id }) => id === step.id)), ...results];
+  }
+
+  #stopIfIdle(): void {
+    if (this.#request?.aborted === true && !this.#log?.revertible.length) this.#stop.abort(this.#request.reason);
+  }
+}
