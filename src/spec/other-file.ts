@@ -56,7 +56,7 @@ const KINDS = {
   omni: [
     'a template or talosconfig of Omni',
     () =>
-      'Omni has the cluster’s secrets, so Ichor cannot take over the cluster from it alone. `omnictl talosconfig --break-glass` gives a talosconfig for `ichor import cluster --talosconfig FILE`.',
+      'Omni has the cluster’s secrets, and none of its talosconfigs may read a machine config, so Ichor can neither examine nor take over such a cluster.',
   ],
   worker: ['a Talos machine config of a worker', () => `It has no key of a certificate authority, ${NO_WAY}`],
   snapshot: [

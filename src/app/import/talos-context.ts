@@ -25,7 +25,7 @@ export function readTalosContext({ env, cwd }: Host, choice: ContextChoice): Pro
   return readAs(cwd, file, TALOSCONFIG_KIND, () => chosenContext(readTextFile(resolve(cwd, file), file), file, choice));
 }
 
-const BREAK_GLASS = 'Omni’s talosconfigs have no client certificate; `omnictl talosconfig --break-glass` gives one.';
+const NOT_OF_OMNI = 'Ichor needs a certificate with the role os:admin, which Omni’s talosconfigs do not have.';
 
 function chosenContext(text: string, file: string, choice: ContextChoice): TalosContext {
   const talosconfig = parseTalosconfig(text, file);
@@ -35,7 +35,7 @@ function chosenContext(text: string, file: string, choice: ContextChoice): Talos
   const names = [...talosconfig.contexts.keys()];
   const isOfOmni = readYaml(text, file).document.hasIn(['contexts', name, 'auth', 'siderov1']);
   const hints = [
-    ...(isOfOmni || names.length === 0 ? [BREAK_GLASS] : []),
+    ...(isOfOmni || names.length === 0 ? [NOT_OF_OMNI] : []),
     ...(names.length === 0 ? [] : [`Choose one with --context: ${names.join(', ')}.`]),
   ];
   throw new IchorError('not-found', `${file} has no context ${JSON.stringify(name)} with a client certificate`, {
