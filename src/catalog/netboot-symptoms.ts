@@ -1,4 +1,5 @@
 /** Symptoms of failed network boots, with their causes (most likely first) and fixes. */
+import { WIPE_OLD_TALOS } from '../reference/start-over.ts';
 
 export interface NetbootSymptom {
   readonly id: string;
@@ -263,7 +264,7 @@ export const NETBOOT_SYMPTOMS: readonly NetbootSymptom[] = [
       },
       {
         why: 'A disk holds an older installation that should be replaced',
-        cure: 'Type `reinstall NAME` into the terminal of `ichor serve netboot`, or wipe the disk.',
+        cure: `${WIPE_OLD_TALOS} Or type \`reinstall NAME\` into the terminal of \`ichor serve netboot\`.`,
       },
     ],
   },

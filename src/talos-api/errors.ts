@@ -5,6 +5,7 @@
 import { Code, ConnectError } from '@connectrpc/connect';
 import { IchorError, messageOf, type IchorErrorCode } from '../base/errors.ts';
 import { DeadlineExceeded } from '../base/system.ts';
+import { FOREIGN_CERTIFICATE } from '../reference/start-over.ts';
 
 interface TalosErrorMeaning {
   readonly ichor: IchorErrorCode;
@@ -37,7 +38,7 @@ export const TALOS_ERROR_CODES = {
   },
   'wrong-ca': {
     ichor: 'identity-mismatch',
-    hint: 'The credentials are from before a rotation, or a machine of another cluster answers at this address.',
+    hint: `The secrets were generated again or rotated, or a machine of another cluster answers at this address. ${FOREIGN_CERTIFICATE}`,
   },
   'wrong-name': {
     ichor: 'identity-mismatch',

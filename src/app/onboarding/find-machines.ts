@@ -12,6 +12,9 @@ import { createTalosConnector } from '../../talos-api/sockets.ts';
 import { issueCredentials, throwawayBundle } from '../credentials/secrets.ts';
 import type { Environment } from '../environment/environment.ts';
 import type { Host } from '../environment/host.ts';
+import { FOREIGN_CERTIFICATE, MAY_HAVE_HALTED } from '../../reference/start-over.ts';
+
+const HAS_CONFIG = 'it already has a machine config';
 
 export interface FoundMachines {
   /** In the order of their addresses. A machine with several addresses is listed once. */
@@ -38,7 +41,7 @@ export async function findMachines(host: Host, environment: Environment, subnet:
     if (meeting.kind === 'closed')
       return {
         address,
-        why: meeting.reached.kind === 'foreign' ? 'it already has a machine config' : meeting.reached.why,
+        why: meeting.reached.kind === 'foreign' ? HAS_CONFIG : meeting.reached.why,
       };
     try {
       const survey = await surveyWithDisks(() => surveyMachine(meeting.session, address, { signal }), clock, signal);
@@ -119,4 +122,11 @@ function hasHost(table: Neighbours, ip: string): boolean {
 
 function probeOf({ clock, dialer, ports }: Environment): PortProbe {
   return ports?.probe ?? createTcpProbe(dialer, clock);
+}
+
+/** What to do about the machines that a scan has skipped or missed. */
+export function startOverHint(skipped: FoundMachines['skipped']): string {
+  return skipped.some(({ why }) => why === HAS_CONFIG)
+    ? `A skipped machine belongs to a cluster. ${FOREIGN_CERTIFICATE}`
+    : MAY_HAVE_HALTED;
 }

@@ -10,6 +10,7 @@ import { hasBundle, openBundle, openOrDraftBundle, throwawayBundle, type RunSecr
 import type { Host } from '../environment/host.ts';
 import { createStepPreparation, type FactoryAccess } from './image-factory.ts';
 import { openLifecycle, type SessionRequest } from './session.ts';
+import { FOREIGN_CERTIFICATE } from '../../reference/start-over.ts';
 
 export type ClusterTarget = Omit<SessionRequest, 'bundle' | 'command' | 'configs' | 'isThrowaway'>;
 
@@ -117,7 +118,7 @@ function refuseNewSecrets(cluster: Cluster, plan: Plan): void {
     'refused',
     `there is no secrets bundle ${cluster.secrets}, and ${foreign.node ?? 'a machine'} is already configured: new secrets would not give access to it`,
     {
-      hint: 'Restore the bundle from a backup, or from a control plane (`ichor secrets import`). To wipe a machine whose disk comes from another cluster, choose "Reset Talos installation" in its boot menu.',
+      hint: `With an admin's talosconfig, \`ichor secrets import --from-node ADDRESS\` gets the bundle from a control plane. ${FOREIGN_CERTIFICATE}`,
     },
   );
 }

@@ -19,6 +19,7 @@ import { print, printJson, say } from '../output.ts';
 import { openEnvironment } from '../world.ts';
 import type { AddFlags } from './add.ts';
 import { networkOwners, nextNodeAddress, type IsInUse } from '../../app/onboarding/addresses.ts';
+import { MAY_HAVE_HALTED } from '../../reference/start-over.ts';
 
 export async function listNewMachines(context: IchorContext, cluster: Cluster, flags: AddFlags): Promise<void> {
   const machines = await newMachines(context, cluster, flags);
@@ -130,7 +131,7 @@ async function chooseMachine(machines: readonly Survey[], prompts: Prompts | und
   const [first, second] = machines;
   if (first === undefined)
     throw new IchorError('invalid-input', 'no machine is waiting to be added', {
-      hint: 'Boot the machine from a Talos image, and check --subnet and --mac. To add a machine without contacting it, pass only --mac and --disk.',
+      hint: `Boot the machine from a Talos image, and check --subnet and --mac. To add a machine without contacting it, pass only --mac and --disk.\n${MAY_HAVE_HALTED}`,
     });
   if (second === undefined) return first;
   if (prompts === undefined)

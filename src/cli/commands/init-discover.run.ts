@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { defaultFile } from '../../app/project/default-file.ts';
-import { findMachines, isAddressInUse } from '../../app/onboarding/find-machines.ts';
+import { findMachines, startOverHint, type FoundMachines, isAddressInUse } from '../../app/onboarding/find-machines.ts';
 import { noDiskMessage, proposedDisk, usedDisksFor } from '../../app/onboarding/install-disks.ts';
 import { NEW_SECRETS_FILE, proposalText } from '../../app/onboarding/proposal-file.ts';
 import { lacksDisk, proposeCluster, type ClusterProposal } from '../../app/onboarding/proposal.ts';
@@ -45,7 +45,7 @@ export async function initFromMachines(context: IchorContext, flags: InitFlags, 
   const { machines, skipped } = await findMachines(context, environment, subnet);
   for (const { address, why } of skipped) say(context, `${address} was skipped: ${why}.`);
   if (machines.length > 0) say(context, `\n${renderSurveys(machines)}\n`);
-  requireCount(machines.length, flags);
+  requireCount({ machines, skipped }, flags);
 
   const isInUse = (ip: string): Promise<boolean> => isAddressInUse(environment, ip, context.signal);
   const check = (one: ClusterProposal): Promise<void> => refuseWrongValues(context, file, proposalText(one));
@@ -119,18 +119,25 @@ function refuseExisting({ cwd }: IchorContext, { file, secrets }: Readonly<Recor
     });
 }
 
-function requireCount(found: number, { machines: expected, subnet, talos }: InitFlags): void {
+function requireCount({ machines, skipped }: Pick<FoundMachines, 'machines' | 'skipped'>, flags: InitFlags): void {
+  const { machines: expected, subnet, talos } = flags;
+  const found = machines.length;
+
   if (found === 0)
     throw new IchorError('unreachable', `no machine is waiting in maintenance mode in ${subnet}`, {
       hint: [
         'Boot the machines from the Talos ISO, with Secure Boot off (an image writer such as balenaEtcher puts it on a USB drive):',
         `  ${plainIsoUrl(talos && fullVersion(talos))}`,
         'Their consoles show their addresses. This computer must reach their TCP port 50000. On a Mac, allow the terminal to use the local network.',
+        startOverHint(skipped),
       ].join('\n'),
     });
   if (expected !== undefined && found !== expected)
     throw new IchorError('refused', `--machines is ${expected}, but the scan of ${subnet} found ${found}`, {
-      hint: 'Nothing was written. Wait for missing machines to boot, or run this without --yes and --machines to skip some.',
+      hint: [
+        'Nothing was written. Wait for missing machines to boot, or run this without --yes and --machines to skip some.',
+        ...(found < expected ? [startOverHint(skipped)] : []),
+      ].join('\n'),
     });
 }
 

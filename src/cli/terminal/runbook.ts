@@ -9,6 +9,7 @@ import { configOf } from '../../render/configured.ts';
 import { controlPlanes, type Cluster, type NodeSpec } from '../../spec/model.ts';
 import { addressArguments, eitherCardKeys, isSelectedByOwnMac } from '../../spec/network/card-swap.ts';
 import { consoleOf, DEFAULT_POWER, DEVICE_KINDS, canPowerOnUnattended } from '../../spec/power.ts';
+import { DISK_RESET_ENTRY, ISO_RESET_ENTRY } from '../../reference/start-over.ts';
 
 type Row = readonly [label: string, value: string | undefined];
 
@@ -154,12 +155,12 @@ function waysToWipe(cluster: Cluster, node: NodeSpec, menu: string): readonly st
       `${rebuild} gives the VM a new system disk. If the VM does not answer, the command prints the consent to add.`,
     ];
   const { power = DEFAULT_POWER, boot } = node;
-  const entry = 'choose "Reset Talos installation", which wipes the whole system disk';
+  const entry = `choose ${ISO_RESET_ENTRY}, which wipes the whole system disk`;
   const canNetboot = mediaOf(boot, power.netboot).some((medium) => isNetwork(medium));
   const iso = shellWord(mediaImageOf(cluster, node).urls.iso);
   return [
     `If its Talos API answers: ${rebuild}.`,
-    'If its disk boots: in Talos\' boot menu choose "Reset Talos installation and return to maintenance mode".',
+    `If its disk boots: in Talos' boot menu choose ${DISK_RESET_ENTRY}.`,
     ...(canNetboot
       ? [
           `Over the network: run \`ichor serve netboot\` without \`--standalone\`. Then, on the same computer and as the same user, run ${commandSnippet('power boot', node, `--from pxe --wipe --confirm ${shellWord(`erase:${node.name}`)}`)}. This wipes the whole system disk.`,

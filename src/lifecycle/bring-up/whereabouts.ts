@@ -91,7 +91,7 @@ export function pendingFirstAnswer(
       `${node} to answer (${why})`,
       hint ??
         hintIfSilent ??
-        'Is it powered on and booted into Talos? `ichor discover` lists what answers on the network; `--at NODE=IP` gives its current address, and with `network.subnet` Ichor looks for it.',
+        'Is it powered on and booted into Talos? The ISO halts on a machine whose disk has Talos already, and the console says so. `ichor discover` lists what answers on the network; `--at NODE=IP` gives its current address, and with `network.subnet` Ichor looks for it.',
     ),
     patienceMs: SILENCE_MS,
   };

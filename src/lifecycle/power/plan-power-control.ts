@@ -31,6 +31,7 @@ import { bootWiped, wipeByNetwork } from './steps/network-wipe.ts';
 import { bootMarkOf, powerCycleStep } from './steps/power-cycle.ts';
 import { powerOffStep, type CutArguments } from './steps/power-off.ts';
 import { powerOnStep, type PowerArguments } from './steps/power-on.ts';
+import { WIPE_OLD_TALOS } from '../../reference/start-over.ts';
 
 interface SwitchableMachine extends Binding {
   readonly node: NodeSpec;
@@ -161,7 +162,7 @@ export function planNetworkWipe(draft: Draft, name: string, from: 'pxe' | 'http'
       `If the node has just failed, wait a minute. Otherwise try \`ichor power cycle ${shellWord(name)}\` first.`,
     );
   const why = whyBootServerCannotWipe(node);
-  if (why !== undefined) throw refuse(why, 'Choose "Reset Talos installation" in the boot menu of its ISO.');
+  if (why !== undefined) throw refuse(why, WIPE_OLD_TALOS);
   const isPlane = node.role === 'controlplane' || machine.member !== undefined;
   if (
     isPlane &&

@@ -19,6 +19,7 @@ import { effectiveConfig } from '../../talos/effective/effective-config.ts';
 import { resolveInstallDisk } from './install-disk.ts';
 import { hasWrongFormat } from './used-disk.ts';
 import { nameOfDocument } from '../../talos/settings/setting.ts';
+import { ISO_RESET_ENTRY } from '../../reference/start-over.ts';
 
 export type VolumeFinding = Pick<Finding, 'severity' | 'rule' | 'message' | 'hint'>;
 
@@ -109,7 +110,7 @@ function existingInstallFindings(
 function reinstallHint(node: NodeSpec, system: string, other: ObservedDisk | undefined): string {
   const isCard = system.startsWith('/dev/mmcblk');
   if (overlayOf(node) === undefined && !(isCard && node.image.arch === 'arm64'))
-    return 'To reinstall the machine instead, choose the entry "Reset Talos installation" of its boot menu (`talos.experimental.wipe=system`).';
+    return `To reinstall the machine instead, start the ISO and choose ${ISO_RESET_ENTRY} in its boot menu.`;
   const image = `the disk image from \`ichor image urls --node ${shellWord(node.name)}\``;
   if (other === undefined)
     return `A board runs the image that was written to its disk. To start afresh, write ${image} to that disk.`;

@@ -1,6 +1,7 @@
 /** Rules about the state of the machines, the running cluster and this computer. They apply regardless of the planned operation. */
 import type { RuleEntries } from './rule-entry.ts';
 import { RUNNING_VOLUME_RULES } from './running-volumes.ts';
+import { FOREIGN_CERTIFICATE } from '../start-over.ts';
 
 export const MACHINE_RULES = {
   'address-of-a-member': [
@@ -101,7 +102,7 @@ export const MACHINE_RULES = {
   'foreign-node': [
     'error',
     "A machine of another cluster answers at the node's address.",
-    'Check the address, and that the secrets bundle is current. Choose "Reset Talos installation" in the boot menu only if the machine was never in this cluster and its disk can be wiped.',
+    `Check the address. ${FOREIGN_CERTIFICATE}`,
   ],
   'foreign-vm': [
     'error',

@@ -5,6 +5,7 @@ import { RUN_BUNDLE_RULES } from './bundles.ts';
 import { CNI_RULES } from './cni.ts';
 import { DRAIN_RULES } from './drains.ts';
 import { WAIT_RULES } from './waits.ts';
+import { WIPE_OLD_TALOS } from '../start-over.ts';
 
 export const RUN_RULES = {
   'backup-differs': [
@@ -33,7 +34,7 @@ export const RUN_RULES = {
   'already-installed': [
     'error or warning',
     'Talos is already on the disk, so the machine boots that installation instead of installing again.',
-    'To reinstall, reset the installation from the boot menu. On a board, write the disk image again.',
+    `${WIPE_OLD_TALOS} On a board, write the disk image again.`,
     'in-plan',
   ],
   'api-version-removed': [

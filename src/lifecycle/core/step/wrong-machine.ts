@@ -2,6 +2,7 @@
 import type { IchorErrorCode } from '../../../base/errors.ts';
 import { shellWord } from '../../../base/shell-word.ts';
 import type { Reached } from '../../../observe/facts/observation.ts';
+import { FOREIGN_CERTIFICATE } from '../../../reference/start-over.ts';
 
 export type WrongMachine = Reached & { readonly kind: 'foreign' | 'mistaken' };
 
@@ -16,7 +17,7 @@ export function wrongMachineMessage(node: string, { kind, address, why }: WrongM
     ? {
         rule: 'foreign-node',
         message: `${node}: the machine at ${address} belongs to another cluster: ${why}`,
-        hint: 'Nothing is sent to this machine. Check the address, and that `secrets` names the current bundle. If its disk comes from another cluster and may be wiped, the entry "Reset Talos installation" of its boot menu does that.',
+        hint: `Nothing is sent to this machine. Check the address. ${FOREIGN_CERTIFICATE}`,
       }
     : {
         rule: 'identity-mismatch',

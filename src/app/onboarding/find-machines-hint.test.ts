@@ -1,0 +1,13 @@
+/** Whoever meets a machine that has had Talos gets the same way out, with the harmless part first. */
+import { expect, test } from 'vitest';
+import { startOverHint } from './find-machines.ts';
+
+const SECRETS_THEN_WIPE = /use the secrets that it was installed with[^]*destroys[^]*"Reset system disk".*GRUB/;
+
+test('a scan that has skipped an installed machine names its secrets first, and then the wipe', () => {
+  expect(startOverHint([{ address: '10.0.4.11', why: 'it already has a machine config' }])).toMatch(SECRETS_THEN_WIPE);
+});
+
+test('a scan that has missed a machine names both reasons, and the wipe', () => {
+  expect(startOverHint([])).toMatch(/may be off, or the ISO has halted[^]*"Reset system disk"/);
+});
