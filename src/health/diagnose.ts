@@ -170,7 +170,18 @@ function findRoots(evidence: Evidence, rules: readonly Rule[]): Roots {
     roots.set(one, root);
     return root;
   };
-  return new Map(found.map((one) => [one, rootOf(one)]));
+  return withoutFailedBoots(new Map(found.map((one) => [one, rootOf(one)])));
+}
+
+/** A known error outranks "starting": waiting does not help that node, and what its start would explain can wait for the repair. */
+function withoutFailedBoots(roots: Roots): Roots {
+  const failing = new Set(
+    [...roots.values()]
+      .filter((root) => isError(root) && root.mayPass !== true && root.rule.component !== 'health')
+      .map(({ node }) => node),
+  );
+
+  return new Map([...roots].filter(([, { rule, node }]) => rule.id !== TRANSITIONS.boot || !failing.has(node)));
 }
 
 /** The rules that match an error message or rule id. */
@@ -306,11 +317,21 @@ function widestFailureScope(found: readonly RuleDetection[]): FailureScope | und
   return all.includes('run') ? 'run' : all.find(Boolean);
 }
 
-function summaryOf([{ summary, evidence, node }]: Problem, { nodes, message }: Fault): string {
+function summaryOf(group: Problem, { nodes, message }: Fault): string {
+  const [{ summary, evidence, node }] = group;
   const names = nodeNames(nodes);
-  const detail = nodes.length > 1 ? ` (${node}: ${evidence[0]})` : `: ${evidence[0]}`;
-  const isRepeated = nodes.length <= 1 && evidence[0]?.startsWith(`${message}:`) === true;
-  const text =
-    summary?.(names, nodes.length > 1) ?? `${names && `${names}: `}${isRepeated ? evidence[0] : message + detail}`;
+  const lead = crashLeadOf(group, message) ?? message;
+  const [first = ''] = evidence;
+  const fact = first.startsWith(`${lead}: `) ? first.slice(lead.length + 2) : first;
+  const detail = nodes.length > 1 ? ` (${node}: ${fact})` : `: ${fact}`;
+
+  const text = summary?.(names, nodes.length > 1) ?? `${names && `${names}: `}${lead}${fact === lead ? '' : detail}`;
   return text.endsWith('.') ? text : `${text}.`;
+}
+
+/** The evidence of a crash loop begins with the service's name and the words of the title, so it stands in for the title. */
+function crashLeadOf(group: Problem, title: string): string | undefined {
+  const [lead, ...others] = new Set(group.map(({ evidence }) => /^\S+ keeps crashing/.exec(evidence[0] ?? '')?.[0]));
+
+  return title.endsWith(' keeps crashing') && others.length === 0 ? lead : undefined;
 }

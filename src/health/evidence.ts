@@ -35,6 +35,8 @@ export interface Evidence {
   readonly run?: ActiveRun | undefined;
   /** Absent in a run, and in reports of earlier releases. */
   readonly pending?: PendingEdits | undefined;
+  /** The nodes that got all of the file's settings from this computer, by its own record. Read only while Kubernetes does not answer. */
+  readonly sentFromHere?: readonly string[];
   /** Descriptions of the work that earlier runs left unfinished. */
   readonly leftovers?: readonly string[];
   /** The nodes that still have pods on flannel. Present only during a migration. */

@@ -374,6 +374,7 @@ function runDepsOf(deps: LifecycleDeps, observer: LiveObserver, emit: Emit, cons
     recordApplied: (stage, observation, signal, sending) =>
       recordApplied({ ...deps, observer, stage, sending }, observation, signal),
     verify: async (patienceMs, signal, absent) => (await status.verify(patienceMs, signal, absent)).conditions,
+    verifyAsApplied: async (signal) => (await status.verifyAsApplied(signal)).conditions,
     readCauses: (signal, known) => status.causes(signal, known),
     assess: (known, patience, signal) => status.afterRun(known, patience, signal),
   };

@@ -146,7 +146,7 @@ function plainImage({ image, talos }: NodeSpec): NodeImage {
 
 const DUMMY_SECRET = Buffer.from('-').toString('base64');
 const DUMMY_KEY_PAIR = { crt: DUMMY_SECRET, key: DUMMY_SECRET };
-const NO_SECRETS: SecretsBundle = {
+export const NO_SECRETS: SecretsBundle = {
   cluster: { id: DUMMY_SECRET, secret: DUMMY_SECRET },
   secrets: { bootstraptoken: '-', secretboxencryptionsecret: DUMMY_SECRET },
   trustdinfo: { token: '-' },

@@ -1,4 +1,5 @@
 /** The settings that a plan changes, in the words of the user's edit: what a feature brings along is one line with the feature's name. */
+import { OLDER_FORMAT } from '../../observe/machine-config/edited-lines.ts';
 import { groupBy } from '../../base/node-names.ts';
 import { memoizeByObject } from '../../base/once.ts';
 import { counted } from '../../base/plural.ts';
@@ -129,9 +130,6 @@ function featureOf({ cluster }: PlanViewInput, node: string, difference: ConfigD
   }
   return undefined;
 }
-
-/** A node that was upgraded to Talos 1.14 keeps its older config format. */
-export const OLDER_FORMAT = 'v1.13.0';
 
 /** A node's traced values in each format that it may run. Tracing renders the config many times, so it is done on demand and once. */
 const tracesOf = memoizeByObject((cluster: PlanViewInput['cluster']) => {

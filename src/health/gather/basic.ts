@@ -21,7 +21,6 @@ import { volumeId } from '../conditions/volumes-ready.ts';
 import { formerAddress } from '../../observe/facts/node-moves.ts';
 import { mediaOf } from '../../catalog/boot.ts';
 import { isSilentMachine } from '../../observe/discovery/silences.ts';
-import { CLUSTER_DNS } from '../../talos/settings/rows/kubelet.ts';
 
 /** Backup and certificate data, read outside the nodes. */
 export interface Upkeep {
@@ -114,16 +113,10 @@ async function readCluster(
   onUnread: NodeReading['onUnread'],
 ): Promise<Evidence['kubernetes']> {
   if (kubernetes.kind !== 'open') return undefined;
-  // Pods do not ask where the file says while a node has another `clusterDNS`.
-  const differences = nodes.flatMap(({ facts }) => valueOf(facts.config)?.differences ?? []);
-  const isAsFile = !differences.some(CLUSTER_DNS.has);
   const silentNodes = nodes.flatMap(({ node, reached, facts }) =>
     isSilentMachine(reached) ? (valueOf(facts.kubernetesNode)?.name ?? node) : [],
   );
-  return readSystemWorkloads(
-    { session: kubernetes.session, signal, onUnread, silentNodes, now: at },
-    isAsFile ? dns : undefined,
-  );
+  return readSystemWorkloads({ session: kubernetes.session, signal, onUnread, silentNodes, now: at }, dns);
 }
 
 /** Reads the Leases only if the nodes show that an API server has just restarted. */

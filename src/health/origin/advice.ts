@@ -10,7 +10,7 @@ import { settingName } from './match.ts';
 import {
   driftOn,
   isImage,
-  isPending,
+  mayBeUnsent,
   needsPrune,
   pathOf,
   questionOf,
@@ -239,7 +239,7 @@ function withUnknownOrigin(general: Parts, remedy: Parts, traced: Traced): Parts
   // A rule that follows nothing knows its cause. A setting that only the file has is most likely not applied yet.
   const drifted = nodes
     .flatMap(driftOn)
-    .filter((one) => canUndo(one) && !isClaimed(one) && !isImage(one) && !isPending(one, evidence))
+    .filter((one) => canUndo(one) && !isClaimed(one) && !isImage(one) && !mayBeUnsent(one, evidence))
     .filter((one) => isListed(one) || (follows.length > 0 && one.change !== 'added' && one.wasFound !== true));
   if (drifted.length === 0) return general;
   const undo = undoOf({ ...elsewhere, drifted: [...drifted, ...elsewhere.drifted] }, evidence, traced.findPlan);

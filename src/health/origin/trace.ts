@@ -214,3 +214,10 @@ function changedObjects(problem: Problem, { changedObjects: all = [] }: Evidence
 export function isPending({ node, document, path }: Drift, { pending }: Evidence): boolean {
   return pendingOn(pending, node).settings.some((one) => one.document === document && one.path === path);
 }
+
+/** The record is in Kubernetes. Without it, any value that the file asks for may be an edit that no node has run, and that may be fatal. */
+export function mayBeUnsent(difference: Drift, evidence: Evidence): boolean {
+  if (evidence.whyNoKubernetes === undefined) return isPending(difference, evidence);
+
+  return difference.change !== 'removed' && !needsPrune(difference);
+}

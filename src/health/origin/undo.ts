@@ -93,11 +93,11 @@ function flagWords({ prunes, nodes }: ApplyFlags): readonly string[] {
 function firstFlags({ drifted, edited }: Work, evidence: Evidence): ApplyFlags {
   const changed = [...new Set([...drifted, ...edited].map(({ node }) => node))];
   const others = nodesWithOtherEdits(drifted, evidence);
-  // A run does not overwrite a config that somebody has staged. And the record of which settings came from the file is in Kubernetes.
+  // A run does not overwrite a config that somebody has staged.
   const prunes =
     drifted.some(needsPrune) ||
     evidence.nodes.some((node) => changed.includes(node.name) && hasForeignStaging(node)) ||
-    (edited.some(({ where }) => where !== undefined) && evidence.whyNoKubernetes !== undefined && others.length === 0);
+    (edited.some((one) => isOfUnknownOrigin(one, evidence)) && others.length === 0);
   // The other nodes are left out if the run would wait for one, or prune it. An edit of the file may concern them all.
   const isScoped =
     edited.length === 0 &&
@@ -106,6 +106,13 @@ function firstFlags({ drifted, edited }: Work, evidence: Evidence): ApplyFlags {
       (node) => !changed.includes(node.name) && (!isUp(node) || (prunes && others.includes(node.name))),
     );
   return { prunes, nodes: isScoped ? changed : undefined, confirm: [] };
+}
+
+/** A run removes a setting only with a record that it came from the file. One record is in Kubernetes, and one on the computer that sent it. */
+function isOfUnknownOrigin({ node, where }: Work['edited'][number], evidence: Evidence): boolean {
+  return (
+    where !== undefined && evidence.whyNoKubernetes !== undefined && evidence.sentFromHere?.includes(node) !== true
+  );
 }
 
 /** A run changes a component's image only as an upgrade, which waits for a healthy cluster. So a wrong image is patched back. */

@@ -201,7 +201,9 @@ async function afterFailure(
   const isRecordStale = hasUnsent || progress.heldEdits !== undefined || input.observation.kubernetes.kind === 'unread';
   if (isRecordStale) await recordAppliedAfterFailure(deps, signal);
 
-  progress.conditions = await deps.verify(0, signal);
+  // After a revert, the nodes are meant to differ from the file.
+  const asApplied = progress.heldEdits && (await deps.verifyAsApplied?.(signal));
+  progress.conditions = asApplied ?? (await deps.verify(0, signal));
 }
 
 /** Records what a failed round has really applied. Kubernetes, which stores the record, may have come up only during that round. */

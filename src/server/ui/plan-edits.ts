@@ -1,7 +1,7 @@
 /** The edit behind a plan: what differs between the file and the cluster, and which lines ask for it. */
 import { componentsOf, type Component } from '../../app/outdated/components.ts';
 import { compare, isExact } from '../../app/outdated/updates.ts';
-import { linesOfKey, linesOfSetting } from '../../app/views/edited-lines.ts';
+import { linesOfKey, linesOfSetting } from '../../observe/machine-config/edited-lines.ts';
 import { imageDifferences } from '../../app/views/images.ts';
 import { listed } from '../../app/views/plan-sentences.ts';
 import { effectOf } from '../../app/views/plan-settings.ts';

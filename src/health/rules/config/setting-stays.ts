@@ -1,10 +1,17 @@
+import { optional } from '../../../base/record.ts';
 import { aftereffectsIn, stayingTexts } from '../../../observe/facts/aftereffects.ts';
+import type { Evidence } from '../../evidence.ts';
 import { conditional } from '../../remedy.ts';
 import type { Rule } from '../../rule.ts';
 import { onNodes } from '../../search.ts';
 
-const BESIDE_FAILED_TEST =
-  'Do not reboot before the pod test passes again: the pods that run now may be the only ones that work.';
+/** A reboot creates all pods of the node anew, so it gives them a fault that only new pods have. */
+function warningAgainstReboot({ kubernetes }: Evidence): string | undefined {
+  const why = 'the pods that run now may be the only ones that work';
+  if (kubernetes?.failedTests !== undefined) return `Do not reboot before the pod test passes again: ${why}.`;
+
+  return kubernetes?.whyNoDns === undefined ? undefined : `Do not reboot before the cluster has DNS again: ${why}.`;
+}
 
 export const settingStays: Rule = {
   id: 'setting-stays',
@@ -15,12 +22,12 @@ export const settingStays: Rule = {
   title: 'The node keeps something of an earlier setting until it reboots',
   why: 'The config has changed, but the kernel, a device or running pods remember the old value. Ichor has recorded that when it sent the edit.',
   remedy: ['If that matters, ', conditional('ichor reboot NODE'), ' ends it.'],
-  find: onNodes(({ facts }, { kubernetes }) => {
+  find: onNodes(({ facts }, cluster) => {
     const evidence = stayingTexts(aftereffectsIn(facts));
     return {
       evidence,
       subject: evidence.join(),
-      ...(kubernetes?.failedTests !== undefined && { remedy: BESIDE_FAILED_TEST }),
+      ...optional('remedy', warningAgainstReboot(cluster)),
       summary: (nodes, isPlural) => `Until ${nodes} ${isPlural ? 'reboot' : 'reboots'}, ${evidence.join('; ')}`,
     };
   }),

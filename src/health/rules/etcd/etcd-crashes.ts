@@ -12,10 +12,7 @@ export const etcdCrashes: Rule = {
   title: 'etcd keeps crashing',
   why: 'The last line of its log usually names the reason.',
   settings: ETCD_ARGS,
-  remedy: [
-    inspect('ichor logs NODE etcd'),
-    ' shows its log. Correct a setting that it rejects, or pull a damaged image again.',
-  ],
+  remedy: [inspect('ichor logs NODE etcd'), ' shows its log. Correct a setting that it rejects.'],
   renews: 'etcd',
   find: onNodes((node) => ({ evidence: crashesOf(node, /^etcd$/) })),
 };

@@ -14,7 +14,7 @@ export const apiServerCrashes: Rule = {
   settings: API_SERVER,
   remedy: [
     inspect('ichor logs NODE kube-apiserver'),
-    ' shows its log, even while the Kubernetes API is down. Correct a setting that it rejects, or pull a damaged image again.',
+    ' shows its log, even while the Kubernetes API is down. Correct a setting that it rejects.',
   ],
   renews: 'kube-apiserver',
   find: onNodes((node, evidence) => ({

@@ -12,10 +12,7 @@ export const kubeletCrashes: Rule = {
   title: 'The kubelet keeps crashing',
   why: 'The last line of its log usually names the reason.',
   settings: KUBELET,
-  remedy: [
-    inspect('ichor logs NODE kubelet'),
-    ' shows its log. Correct a setting that it rejects, or pull a damaged image again.',
-  ],
+  remedy: [inspect('ichor logs NODE kubelet'), ' shows its log. Correct a setting that it rejects.'],
   renews: 'kubelet',
   find: onNodes((node) => serviceOf(node, 'kubelet')?.state !== 'Failed' && { evidence: crashesOf(node, /^kubelet$/) }),
 };

@@ -158,8 +158,24 @@ function unconfirmedMarks(deps: RecordDeps, { nodes }: Observation, before?: App
   return new Map([...marks].filter(([node, own]) => own.size > 0 && deps.rendered.has(node)));
 }
 
+type MarkDeps = Pick<RecordDeps, 'rendered' | 'digest' | 'sending' | 'notes'>;
+
+/** The nodes for which this computer's own record has every setting that they got from the file. */
+export async function nodesSentFromHere(deps: MarkDeps, { nodes }: Observation): Promise<readonly string[]> {
+  const sent = await readSentSettings(deps.notes);
+
+  return nodes.flatMap((seen) => {
+    const marks = desiredSettingMarks(deps, { nodes: [seen] }, sent);
+    return marks.length > 0 && marks.every((mark) => sent.has(mark)) ? seen.node : [];
+  });
+}
+
 /** The marks (short digests of config paths) of the file's settings on all nodes. For an unconfigured node, uses its future config. */
-function desiredSettingMarks(deps: RecordDeps, { nodes }: Observation, sent: ReadonlySet<string>): readonly string[] {
+function desiredSettingMarks(
+  deps: MarkDeps,
+  { nodes }: Pick<Observation, 'nodes'>,
+  sent: ReadonlySet<string>,
+): readonly string[] {
   const { rendered, digest } = deps;
   return nodes.flatMap(({ node, facts }) => {
     const [config, wanted] = [valueOf(facts.config), rendered.get(node)];
@@ -183,7 +199,7 @@ interface ComparedNode {
  * only if the node has its value, has it staged or is about to get it, or if the node has an earlier value from the file.
  */
 function marksOf(
-  { digest, sending = [] }: RecordDeps,
+  { digest, sending = [] }: MarkDeps,
   { node, config, wanted }: ComparedNode,
   wasClaimed: (mark: string) => boolean,
 ): { readonly claimed: readonly string[]; readonly unsent: ReadonlySet<string> } | undefined {

@@ -1,5 +1,5 @@
 /** Connects the assessment of a cluster to the observer, for `status` and for the end of a run. */
-import type { ActiveRun, Evidence } from '../../../health/evidence.ts';
+import type { ActiveRun } from '../../../health/evidence.ts';
 import type { Upkeep } from '../../../health/gather/basic.ts';
 import { prefetchSpotChecks } from '../../../health/gather/spot-checks.ts';
 import { RECORD_NAMESPACE, RECORDS } from '../../../kubernetes/records.ts';
@@ -23,6 +23,8 @@ import { causeText, probeCauseOf, runCausesOf, type RunCauses } from '../../../h
 import { DOCTOR_SOURCES } from '../../../health/sources.ts';
 import type { ProbeCause } from '../step/step-context.ts';
 import type { Plan } from '../plan/plan.ts';
+import type { Notes } from '../../../store/notes.ts';
+import { nodesSentFromHere } from './record-applied.ts';
 import { Diagnoses } from './diagnoses.ts';
 import { followHealthWait } from './health-wait.ts';
 import { SECRET } from '../../../talos/settings/shown.ts';
@@ -31,6 +33,7 @@ export interface StatusDeps extends ObserverDeps, Pick<VerifyDeps, 'images' | 'm
   /** Finds which API server answers at an address; absent if load balancers are not checked. */
   readonly inspectServer?: InspectServer;
   readonly owner: LockOwner;
+  readonly notes?: Notes;
   readonly readUpkeep?: (observation: Observation, signal: AbortSignal) => Promise<Upkeep>;
 }
 
@@ -64,7 +67,7 @@ export class StatusReader {
     this.#emit = emit;
   }
 
-  status(
+  async status(
     read: AssessDeps['read'],
     { isPatient, isDuringRun, hasSamples = false, ...own }: StatusOptions,
     signal: AbortSignal,
@@ -85,7 +88,13 @@ export class StatusReader {
       return read();
     };
     const deps = { ...this.#readers(signal), read: readAnew, findRun, ...pending, ...own };
-    return askingEndpointAhead(this.#deps, signal, () => cache.during(() => assess(deps, patience, signal)));
+    const found = await askingEndpointAhead(this.#deps, signal, () =>
+      cache.during(() => assess(deps, patience, signal)),
+    );
+    if (found.evidence.whyNoKubernetes === undefined) return found;
+
+    const sentFromHere = await nodesSentFromHere(this.#deps, found.observation);
+    return sentFromHere.length === 0 ? found : { ...found, evidence: { ...found.evidence, sentFromHere } };
   }
 
   #pendingEdits({ observation, plan }: Planned, hasSamples: boolean, signal: AbortSignal): Promise<PendingEdits> {
@@ -116,9 +125,9 @@ export class StatusReader {
 
   /** Diagnoses the cluster for a plan or a wait, from the evidence of `status`. Emits nothing, and leaves out backups and certificates. */
   async causes(signal: AbortSignal, known?: Planned): Promise<RunCauses> {
-    const evidence = await this.#basics(signal, known);
-    // An edit that a plan has yet to apply has caused nothing.
-    return runCausesOf(known ? { ...evidence, pending: await this.#pendingEdits(known, false, signal) } : evidence);
+    const { evidence, ...seen } = await this.#basics(signal, known);
+    // An edit that is not applied yet has caused nothing.
+    return runCausesOf({ ...evidence, pending: await this.#pendingEdits(known ?? seen, false, signal) });
   }
 
   /** Diagnoses a failed pod probe from all of the doctor's evidence. */
@@ -132,14 +141,14 @@ export class StatusReader {
     const secrets: string[] = [];
     const onSecrets = (values: readonly string[]): void => void secrets.push(...values.filter(Boolean));
     const options = { sessions, clock: this.#deps.clock, findings: [], onSecrets };
-    const evidence = await gatherEvidence(await this.#basics(signal), options, signal);
+    const evidence = await gatherEvidence((await this.#basics(signal)).evidence, options, signal);
     const cause = probeCauseOf({ ...evidence, probe, sources: [...DOCTOR_SOURCES, 'probe'] });
     // The run's redactor does not know a secret that somebody has set on a node.
     const hidden = (text: string): string => secrets.reduce((rest, secret) => rest.replaceAll(secret, SECRET), text);
     return cause && { message: hidden(`${causeText(cause)} [${cause.rule}]`), hint: hidden(cause.remedy) };
   }
 
-  async #basics(signal: AbortSignal, known?: Planned): Promise<Evidence> {
+  async #basics(signal: AbortSignal, known?: Planned): Promise<Assessment> {
     const deps: AssessDeps = {
       clock: this.#deps.clock,
       read: async () => {
@@ -150,7 +159,7 @@ export class StatusReader {
       findRun: async () => undefined,
       readUpkeep: async () => undefined,
     };
-    return (await assessOnce(deps, 0, known)).evidence;
+    return assessOnce(deps, 0, known);
   }
 
   #observe(signal: AbortSignal): Promise<Observation> {
@@ -160,6 +169,14 @@ export class StatusReader {
 
   verify(patienceMs: number, signal: AbortSignal, absent: readonly string[] = []): Promise<VerifyResult> {
     return this.#verify({ patienceMs, absent }, signal);
+  }
+
+  /** Checks once, and expects no effect of the edits that the file has and the nodes do not. */
+  async verifyAsApplied(signal: AbortSignal): Promise<VerifyResult> {
+    const observation = await this.#observe(signal);
+    const pending = await this.#pendingEdits({ observation, plan: this.#planFor(observation) }, false, signal);
+
+    return this.#verify({ patienceMs: 0, pending }, signal);
   }
 
   #verify(request: Omit<VerifyRequest, 'onChange'>, signal: AbortSignal): Promise<VerifyResult> {

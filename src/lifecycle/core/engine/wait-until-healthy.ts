@@ -12,6 +12,7 @@ import type { LiveObserver } from '../../../observe/observer/cluster-observer.ts
 import { withReadCache } from '../../../observe/observer/cached-session.ts';
 import { once } from '../../../base/once.ts';
 import { readMemberView } from '../../../observe/symptoms/quorum.ts';
+import { readRunningDns } from '../../../health/running-dns.ts';
 import { configuredDns } from '../../../render/configured.ts';
 import type { Engine } from './engine.ts';
 import { withRunningEndpoint, type PendingEdits } from '../../../health/pending-edits.ts';
@@ -59,10 +60,14 @@ export async function verifyHealth(
   const startedAt = monotonic(deps.clock);
   const seen = new Map<string, string>();
   let upSince: number | undefined;
+  let runningDns: HealthInput['dns'];
   for (let hasWaited = false; ; hasWaited = true) {
     const { pending, absent = pending?.newNodes ?? [] } = request;
     const ofFile = await healthInput(deps, absent, signal);
-    const input = { ...ofFile, cluster: withRunningEndpoint(ofFile.cluster, pending), pending };
+    if (ofFile.kubernetes.kind === 'open') runningDns ??= await readRunningDns(ofFile);
+
+    const dns = runningDns ?? configuredDns(deps.cluster);
+    const input = { ...ofFile, cluster: withRunningEndpoint(ofFile.cluster, pending), dns, pending };
     request.onInput?.(input);
     const conditions = await checkHealth({ ...input, isThorough: request.patienceMs === 0, now: deps.clock.now() });
     for (const condition of conditions) {
@@ -114,7 +119,6 @@ async function healthInput(deps: VerifyDeps, absent: readonly string[], signal: 
     cluster,
     nodes,
     images,
-    dns: configuredDns(deps.cluster),
     openEndpoint,
     whyApiServerIsDown: (address) => observer.kubernetes.whyNotReady(address, signal).catch(() => undefined),
     readBalancer,

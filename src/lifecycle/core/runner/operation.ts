@@ -160,6 +160,8 @@ export interface RunDeps extends Pick<
     signal: AbortSignal,
     absent?: readonly string[],
   ) => Promise<readonly Condition[]>;
+  /** As `verify`, but only once, and an edit that is not applied counts as no fault. */
+  readonly verifyAsApplied?: (signal: AbortSignal) => Promise<readonly Condition[]>;
   /** As `verify`, and then runs the cheap health rules. */
   readonly assess: (
     known: Planned,

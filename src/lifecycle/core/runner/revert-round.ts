@@ -17,6 +17,7 @@ import type { Step } from '../step/step.ts';
 import { BrokenError, revertsOnFailure } from '../step/way-back.ts';
 import type { Ending, Run } from './operation.ts';
 import { chooseForCluster, chooseForNodes, stepsToAwait, type RevertChoice } from './revert-choice.ts';
+import { suspectedSettings } from './suspected-settings.ts';
 import { wholeRequest } from '../engine/step-polling.ts';
 import { rebootsNode } from '../plan/disruption-order.ts';
 import { planLeftovers } from '../precautions/leftovers.ts';
@@ -103,7 +104,10 @@ export async function revertRound(
   run.progress.outcomes = [...run.progress.outcomes, ...results];
   run.signal.throwIfAborted();
 
-  return describeResult(failure, { choice, log, results });
+  const steps = choice.reverted.map(({ step }) => step);
+  const suspects = suspectedSettings(run.input, steps, failure.message);
+
+  return describeResult(failure, { choice, log, results, suspects });
 }
 
 /** A fault that fails the pod test whatever the configs are. */
@@ -173,9 +177,10 @@ interface Result {
   readonly choice: RevertChoice;
   readonly log: ChangeLog;
   readonly results: readonly StepOutcome[];
+  readonly suspects: string;
 }
 
-function describeResult(failure: Ending, { choice, log, results }: Result): Ending {
+function describeResult(failure: Ending, { choice, log, results, suspects }: Result): Ending {
   const isBack = ({ step }: Change): boolean =>
     results.some((result) => result.kind === 'done' && result.step.id === revertIdOf(step));
   const back = choice.reverted.filter(isBack);
@@ -183,9 +188,13 @@ function describeResult(failure: Ending, { choice, log, results }: Result): Endi
   const isComplete = back.length === choice.reverted.length;
 
   const keeping = log.changes.filter((change) => !back.includes(change) && sharesEdit(change, choice.reverted));
+  const how = back.some(({ step }) => kindOf(step).rollback !== undefined) ? ', by a rollback of the image' : '';
+  // Advice on how to examine a crash is of no use once the crash is gone.
+  const isCrashGone = isComplete && back.some(({ broke }) => broke !== undefined) && choice.kept.length === 0;
+
   const sentences = [
     failure.message,
-    back.length > 0 && `The change was taken back on ${nodesOf(back)}`,
+    back.length > 0 && `The change was taken back on ${nodesOf(back)}${how}`,
     error && `${isComplete ? 'The cluster is not sound again' : 'The way back has failed'}: ${error.message}`,
   ];
 
@@ -195,7 +204,8 @@ function describeResult(failure: Ending, { choice, log, results }: Result): Endi
     !isComplete && `The way back is not tried again, and the change may still be on ${nodesOf(keeping)}.`,
     ...keptTexts(choice),
     ...credentialTexts(back),
-    error?.hint ?? failure.hint?.replace(WAITING_IS_USELESS, ''),
+    error?.hint ?? (!isCrashGone && failure.hint?.replace(WAITING_IS_USELESS, '')),
+    suspects !== '' && `Suspected: ${suspects}.`,
     'The file still has the edit, so correct it before the next `ichor apply`.',
   ]);
 }

@@ -129,11 +129,15 @@ function judge(revert: Revert, observation: Observation, before: Observation | u
   const running = componentsRestartedBy(step).filter(
     (component) => valueOf(node.facts.starts)?.[component] !== undefined && revert.components.includes(component),
   );
-  if (running.length === 0) return { kind: 'done', evidence: `${name} has its former config` };
+  const isBack =
+    kindOf(step).rollback === undefined
+      ? `${name} has its former config`
+      : `${name} was rolled back to its former image and config`;
+  if (running.length === 0) return { kind: 'done', evidence: isBack };
 
   return {
     kind: 'done',
-    evidence: `${name} has its former config, and runs ${running.join(', ')} with it`,
+    evidence: `${isBack}, and runs ${running.join(', ')} with it`,
     steady: steadinessOf(node, running),
   };
 }

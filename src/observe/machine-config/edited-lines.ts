@@ -1,14 +1,16 @@
 /** Finds the lines of the user's files that ask for a plan's changes. */
 import { memoizeByObject } from '../../base/once.ts';
 import type { SourcePosition } from '../../base/errors.ts';
-import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
-import { renderInput } from '../../observe/machine-config/render-nodes.ts';
+import type { ConfigDifference } from './diff.ts';
+import { renderInput } from './render-nodes.ts';
 import { settingsOfFile, type FileSetting } from '../../render/provenance.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import { samplesFor } from '../../spec/node-features.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
-import { OLDER_FORMAT } from './plan-settings.ts';
 import { isNestedWith } from '../../talos/settings/setting.ts';
+
+/** A node that was upgraded to Talos 1.14 keeps its older config format. */
+export const OLDER_FORMAT = 'v1.13.0';
 
 /** Tracing renders a node's config many times, so a large cluster gets lines only for the nodes that are asked for first. */
 const MAX_TRACES = 24;

@@ -1,0 +1,38 @@
+/** Names the settings of the cluster file that a revert has taken back, so that the user knows which line to correct. */
+import { groupBy } from '../../../base/node-names.ts';
+import { quotedPart, quotesKey, settingName } from '../../../health/origin/match.ts';
+import { listed } from '../../../health/origin/undo.ts';
+import { nodeIn, valueOf } from '../../../observe/facts/observation.ts';
+import { linesOfSetting } from '../../../observe/machine-config/edited-lines.ts';
+import { NO_SECRETS } from '../../../render/configured.ts';
+import type { PlanInput } from '../step/draft.ts';
+import { traitsOf } from '../step/step-kind.ts';
+import type { Step } from '../step/step.ts';
+
+/** The settings that the failure quotes, or else all that the steps have sent. Empty for an upgrade, whose image is the suspect. */
+export function suspectedSettings(
+  { cluster, observation }: PlanInput,
+  steps: readonly Step[],
+  failure: string,
+): string {
+  const sent = steps.flatMap((step) => {
+    const { node = '' } = step;
+    const { sends = [], upgrades } = traitsOf(step);
+    const seen = nodeIn(observation, node);
+    if (seen === undefined || upgrades !== undefined) return [];
+
+    const differences = valueOf(seen.facts.config)?.differences ?? [];
+    return differences.filter(({ place = '' }) => sends.includes(place)).map((one) => ({ ...one, node }));
+  });
+
+  const quoted = sent.filter((one) => quotesKey(failure, one) || quotedPart(failure, one.to ?? '') !== undefined);
+  const suspects = quoted.length > 0 ? quoted : sent;
+  const firsts = [...groupBy(suspects, settingName).values()].map(([first]) => first);
+
+  return listed(
+    firsts.map((one) => {
+      const lines = linesOfSetting({ cluster, bundle: NO_SECRETS }, one.node, one);
+      return `\`${settingName(one)}\`${lines.length === 0 ? '' : ` (${lines.join(', ')})`}`;
+    }),
+  );
+}
