@@ -17,6 +17,7 @@ import type { Step } from '../step/step.ts';
 import { BrokenError, revertsOnFailure } from '../step/way-back.ts';
 import type { Ending, Progress, Run } from './operation.ts';
 import { chooseForCluster, chooseForNodes, stepsToAwait, type RevertChoice } from './revert-choice.ts';
+import { suspectedSettings } from './suspected-settings.ts';
 import { wholeRequest } from '../engine/step-polling.ts';
 import { rebootsNode } from '../plan/disruption-order.ts';
 import { planLeftovers } from '../precautions/leftovers.ts';
@@ -104,7 +105,10 @@ export async function revertRound(
   run.progress.outcomes = [...run.progress.outcomes, ...results];
   run.signal.throwIfAborted();
 
-  return describeResult(failure, { choice, log, results, followsRun });
+  const steps = choice.reverted.map(({ step }) => step);
+  const suspects = suspectedSettings(run.input, steps, failure.message);
+
+  return describeResult(failure, { choice, log, results, suspects, followsRun });
 }
 
 /** For a run that is interrupted: what becomes of the changes that only it could have taken back. Undefined if it has none. */
@@ -186,11 +190,12 @@ interface Result {
   readonly choice: RevertChoice;
   readonly log: ChangeLog;
   readonly results: readonly StepOutcome[];
+  readonly suspects: string;
   /** An earlier run has left its change unfinished. */
   readonly followsRun: boolean;
 }
 
-function describeResult(failure: Ending, { choice, log, results, followsRun }: Result): Ending {
+function describeResult(failure: Ending, { choice, log, results, suspects, followsRun }: Result): Ending {
   const isBack = ({ step }: Change): boolean =>
     results.some((result) => result.kind === 'done' && result.step.id === revertIdOf(step));
   const back = choice.reverted.filter(isBack);
@@ -198,9 +203,13 @@ function describeResult(failure: Ending, { choice, log, results, followsRun }: R
   const isComplete = back.length === choice.reverted.length;
 
   const keeping = log.changes.filter((change) => !back.includes(change) && sharesEdit(change, choice.reverted));
+  const how = back.some(({ step }) => kindOf(step).rollback !== undefined) ? ', by a rollback of the image' : '';
+  // Advice on how to examine a crash is of no use once the crash is gone.
+  const isCrashGone = isComplete && back.some(({ broke }) => broke !== undefined) && choice.kept.length === 0;
+
   const sentences = [
     failure.message,
-    back.length > 0 && `The change was taken back on ${nodesOf(back)}`,
+    back.length > 0 && `The change was taken back on ${nodesOf(back)}${how}`,
     error && `${isComplete ? 'The cluster is not sound again' : 'The way back has failed'}: ${error.message}`,
   ];
 
@@ -211,7 +220,8 @@ function describeResult(failure: Ending, { choice, log, results, followsRun }: R
     !isComplete && `The way back is not tried again, and the change may still be on ${nodesOf(keeping)}.`,
     ...keptTexts(choice),
     ...credentialTexts(back),
-    error?.hint ?? failure.hint?.replace(WAITING_IS_USELESS, ''),
+    error?.hint ?? (!isCrashGone && failure.hint?.replace(WAITING_IS_USELESS, '')),
+    suspects !== '' && `Suspected: ${suspects}.`,
     'The file still has the edit, so correct it before the next `ichor apply`.',
   ]);
 }
