@@ -265,12 +265,12 @@ test('a run that goes on after an interruption takes its own changes back, and s
 });
 
 test.each([
-  ['a sound change', { machine: { kubelet: { extraConfig: { maxPods: 99 } } } }, 'maxPods: 99', 130, ['cp-1']],
-  ['a crash', reservation.patch, reservation.mark, 3, []],
-  ['broken DNS', dnsAddress.patch, dnsAddress.mark, 3, []],
+  ['a sound change', { machine: { kubelet: { extraConfig: { maxPods: 99 } } } }, 'maxPods: 99', 130],
+  ['a crash', reservation.patch, reservation.mark, 3],
+  ['broken DNS', dnsAddress.patch, dnsAddress.mark, 3],
 ])(
   'a run that winds down after %s judges the changed node, and changes no other',
-  async (_, patch, mark, exit, keeping) => {
+  async (_, patch, mark, exit) => {
     const windDown = new AbortController();
     const world = await withEventAt(withPatches(`${FILES.three}${KEY}`, patch), /^step-waiting change-config/, () =>
       windDown.abort(),
@@ -281,7 +281,7 @@ test.each([
     );
 
     expect(result.exit, result.message).toBe(exit);
-    expect(await nodesWith(world, mark)).toEqual(keeping);
+    expect(await nodesWith(world, mark)).toEqual(exit === 3 ? [] : ['cp-1']);
     expect(world.changes().filter((call) => !call.startsWith('cp-1 '))).toEqual([]);
   },
 );
