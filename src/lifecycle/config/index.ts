@@ -64,6 +64,7 @@ export { foreignStagingFindings, planUnstaging } from './steps/unstage-config.ts
 export { planAnnotationCleaning } from './steps/clean-aftereffects.ts';
 export { planNodeWrites } from './steps/write-node.ts';
 export { planStuckKubelets } from './stuck-api-server.ts';
+export { refuseSilentTimeServers } from './time-servers.ts';
 export { consentedUnknownChanges, unknownChangeConsent } from './unknown-changes.ts';
 export { unknownOnOneNodeFirst } from './unknown-first.ts';
 

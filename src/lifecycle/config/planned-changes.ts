@@ -19,7 +19,7 @@ import { refuseIfStaged } from '../core/step/stored-config.ts';
 import { recordAftereffects } from './aftereffects.ts';
 import { endRelease, moveVipAway } from './move-vip.ts';
 import { recordIgnoredEdits } from './ignored-edits.ts';
-import { refuseSilentTimeServers } from './time-servers.ts';
+import { refuseSilentTimeServers, timeServersIn } from './time-servers.ts';
 
 interface Sending {
   readonly wanted: WantedConfig;
@@ -43,7 +43,7 @@ export async function sendPlannedChanges(
   const links = await readLinks(node.session, node.options);
   const config = edit(withPlannedChanges(running, step, { wanted, talos, digest: context.digest, links }), talos);
   if (config === running) return;
-  await refuseSilentTimeServers(node, { running, config });
+  await refuseSilentTimeServers(node, running, timeServersIn(config));
   await sendConfig(node, config, 'no-reboot', async () => {
     await recordAftereffects(step, context);
     if (restartsApi) await moveVipAway(node, context);

@@ -7,17 +7,19 @@ import { configValues } from '../../talos/config-values.ts';
 import { effectiveConfig } from '../../talos/effective/effective-config.ts';
 import type { OpenNode } from '../core/step/change-node.ts';
 
-/** Refuses unreachable time servers: the node would stay in sync for now, but hang at its next boot. */
+export function timeServersIn(config: string): readonly string[] {
+  return effectiveConfig(configValues(config) ?? []).timeservers;
+}
+
+/** Refuses unreachable time servers: the node would stay in sync for now, but hang at its next boot. `running` is the node's config. */
 export async function refuseSilentTimeServers(
   node: OpenNode,
-  { running, config }: Readonly<Record<'running' | 'config', string>>,
+  running: string,
+  servers: readonly string[],
 ): Promise<void> {
-  const [before = [], after = []] = [running, config].map(
-    (text) => effectiveConfig(configValues(text) ?? []).timeservers,
-  );
-  if (after.length === 0 || after.join() === before.join()) return;
+  if (servers.length === 0 || servers.join() === timeServersIn(running).join()) return;
   if ((await readOne(node.session, timeStatusKind, undefined, node.options))?.isOff !== false) return;
-  const why = await whyNoTimeServer(node, after);
+  const why = await whyNoTimeServer(node, servers);
   if (why === undefined) return;
   throw new IchorError('failed', `${node.name} cannot reach any of its new time servers (${why})`, {
     hint: 'Nothing was changed. Correct the time servers in the file, and run this again.',

@@ -6,11 +6,12 @@ import { triesConfig } from '../../../observe/facts/config-trial.ts';
 import { summaryOf } from '../../../observe/facts/meta-network.ts';
 import { addressesOf } from '../../../observe/facts/node-moves.ts';
 import { nodeIn, valueOf } from '../../../observe/facts/observation.ts';
-import { metaNetworkText, NETWORK_KEY } from '../../../spec/first-boot-network.ts';
-import { networkChanges } from '../../config/index.ts';
+import { metaNetworkOf, metaNetworkText, NETWORK_KEY } from '../../../spec/first-boot-network.ts';
+import { networkChanges, refuseSilentTimeServers } from '../../config/index.ts';
 import { onNode, specOf } from '../../core/step/change-node.ts';
 import { factDigests, wasPlanned, type Draft } from '../../core/step/draft.ts';
 import { ESTIMATES_MS } from '../../core/step/estimates.ts';
+import { readRunningConfig } from '../../core/step/send-config.ts';
 import { defineStep, done, due, pending } from '../../core/step/step-kind.ts';
 import type { NodeStep } from '../../core/step/step.ts';
 
@@ -27,9 +28,14 @@ export const writeMeta = defineStep<NodeStep<{ hash: string }>>({
     return fact.value?.hash === args.hash ? done('META key 10 matches the file') : due(`${node} to store META key 10`);
   },
   action: {
-    run: onNode((step, context, { session, options }) =>
-      session.metaWrite(NETWORK_KEY, metaNetworkText(specOf(context, step.node)) ?? '', options),
-    ),
+    run: onNode(async (step, context, node) => {
+      const text = metaNetworkText(specOf(context, step.node)) ?? '';
+
+      const servers = (metaNetworkOf(text)?.timeServers ?? []).flatMap(({ timeServers }) => timeServers);
+      await refuseSilentTimeServers(node, await readRunningConfig(node), servers);
+
+      await node.session.metaWrite(NETWORK_KEY, text, node.options);
+    }),
   },
 });
 

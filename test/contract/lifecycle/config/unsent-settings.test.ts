@@ -23,3 +23,18 @@ test.each([
   expect(plan.steps).toEqual([]);
   expect(plan.differences).toMatchObject([{ node: 'cp-1', why: expect.stringContaining('--prune') }]);
 });
+
+test('a silent time server is not written into META', async () => {
+  const text = `${FILE}image: { staticAddress: true }\n`;
+  const before = await edited(text);
+  expect(await before.apply()).toMatchObject({ exit: 0 });
+
+  const withServer = text.replace('network: {', 'network: { timeservers: [10.0.4.5],');
+  const world = await operatorWorld({ text: withServer }, { inside: before });
+  for (const name of ['cp-1', 'w-1']) world.simulation.fault(name, { kind: 'time-server-silent', server: '10.0.4.5' });
+  const result = await world.apply();
+
+  expect(result.message).toContain('cannot reach any of its new time servers');
+  expect(result.hint).toContain('Nothing was changed.');
+  expect((await (await operatorWorld({ text }, { inside: world })).plan()).plan.steps).toEqual([]);
+});
