@@ -18,6 +18,14 @@ describe('initial disk contents', () => {
     expect(machine?.disks.map(({ holds }) => holds)).toEqual([{ kind: 'ceph' }, { kind: 'talos', config: 'config' }]);
   });
 
+  it('a boot stick is labelled with the Talos that it boots', () => {
+    const machines = [makeMachine(1, { media: { talos: 'v1.12.1' } })];
+
+    const [machine] = withInitialDiskContents(machines, ['m1=boot-stick'], () => undefined);
+
+    expect(machine?.disks.at(-1)?.holds).toEqual({ kind: 'iso', label: 'TALOS_V1_12_1' });
+  });
+
   it.each([
     ['m1=btrfs', 'is not a valid description of disk content'],
     ['m2=ceph', 'no such simulated machine'],

@@ -14,7 +14,7 @@ const DISK_CONTENT_KINDS = [
   'boot-stick',
 ] as const;
 
-const BOOT_STICK: DiskDefinition = { name: 'sdz', sizeBytes: 32e9, transport: 'usb', holds: { kind: 'iso' } };
+const BOOT_STICK: DiskDefinition = { name: 'sdz', sizeBytes: 32e9, transport: 'usb' };
 
 /** An entry without a disk name applies to the first disk. `talosConfig` supplies the config in STATE for `talos` entries. */
 export function withInitialDiskContents(
@@ -63,16 +63,17 @@ function withDiskContent(
             : `Its disks are ${machine.disks.map((disk) => disk.name).join(', ')}.`,
       },
     );
-  const holds = holdingOf(holding, talosConfig(holding.machine));
+  const holds = holdingOf(holding, machine, talosConfig(holding.machine));
   const isNewStick = holding.kind === 'boot-stick' && holding.disk === undefined;
   const disks = isNewStick
-    ? [...machine.disks, BOOT_STICK]
+    ? [...machine.disks, { ...BOOT_STICK, holds }]
     : machine.disks.map((disk) => (disk.name === name ? { ...disk, holds } : disk));
   return machines.map((other) => (other === machine ? { ...machine, disks } : other));
 }
 
-function holdingOf({ kind }: DiskContentEntry, config: string | undefined): DiskHolding {
-  if (kind === 'boot-stick') return { kind: 'iso' };
+function holdingOf({ kind }: DiskContentEntry, { media }: MachineDefinition, config: string | undefined): DiskHolding {
+  if (kind === 'boot-stick')
+    return { kind: 'iso', ...(media && { label: `TALOS_${media.talos.toUpperCase().replaceAll(/[.-]/g, '_')}` }) };
   if (kind !== 'talos') return { kind };
   return { kind, ...(config === undefined ? {} : { config }) };
 }
