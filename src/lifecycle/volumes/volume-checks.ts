@@ -95,6 +95,11 @@ function existingInstallFindings(
   if (system == null) return [];
   const talos = valueOf(observed.facts.talos);
   const isElsewhere = target !== undefined && target.devPath !== system.devPath;
+
+  // A reset leaves the wanted Talos and no data, so a new install would change nothing.
+  const isAsNew = talos === node.talos && target !== undefined && !target.contents.includes('EPHEMERAL');
+  if (isAsNew && !isElsewhere) return [];
+
   return [
     {
       severity: isElsewhere ? 'error' : 'warning',
