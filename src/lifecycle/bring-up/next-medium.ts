@@ -45,11 +45,12 @@ export function mediumFindings(input: Input, nodes: readonly NodeSpec[]): readon
     const why = medium && whyUseless(medium, input, node);
     if (why === undefined) return [];
 
+    const key = medium === node.boot.media?.talos ? ' Then correct `boot.media.talos`.' : '';
     return findingAboutNode(node, {
       severity: 'warning',
       rule: 'boot-media-too-old',
       message: `${node.name} cannot be installed from its drive with Talos ${medium}: ${why}`,
-      hint: `Before the wipe, make sure that it will boot Talos ${oldestFor(node)} or later. ${NEW_MEDIA}`,
+      hint: `Before the wipe, make sure that it will boot Talos ${oldestFor(node)} or later. ${NEW_MEDIA}${key}`,
     });
   });
 

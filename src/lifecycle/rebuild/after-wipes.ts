@@ -65,17 +65,13 @@ export function announceBuild(draft: Draft, only: string | undefined): readonly 
     ofInstalls.some(({ rule, node }) => rule === one.rule && node === one.node);
   const errors = [
     ...ofInstalls.filter(({ severity }) => severity === 'error'),
-    ...barringFindings(plan).filter((one) => (only === undefined || one.node === only) && !isToldAlready(one)),
+    ...barringFindings(plan)
+      .filter((one) => (only === undefined || one.node === only) && !isToldAlready(one))
+      .map((one) => wordedBeforeWipe(draft, one)),
     ...input.cluster.nodes.flatMap((node) => unfitVolumes(draft, node)),
   ];
-  if (errors.length > 0)
-    throw new IchorError(
-      'refused',
-      `the rebuild would fail after the wipe: ${errors.map(({ message }) => message).join('; ')}`,
-      {
-        hint: `Nothing was changed. ${[...new Set(errors.flatMap(({ hint }) => hint ?? []))].join(' ')}`.trim(),
-      },
-    );
+  if (errors.length > 0) throw refusalFor(errors);
+
   const observation = observationAfterWipes(input, steps, only);
   const rules = { cluster: fleetOf(input), observation, confirmed: new Set<string>() };
   for (const consent of plan.steps.flatMap((step) => consentsOf(step, rules))) requestConsent(draft, consent);
@@ -115,6 +111,22 @@ export function announceBuild(draft: Draft, only: string | undefined): readonly 
     ...newerReleaseFindings(input),
     ...gainedDefaultFindings(input, plan.steps),
   ];
+}
+
+/** A node that still runs does not wait in its boot medium yet, so the warning about that medium says it better. */
+function wordedBeforeWipe(draft: Draft, error: Finding): Finding {
+  if (nodeIn(draft.input.observation, error.node ?? '')?.reached.kind !== 'secure') return error;
+
+  return nextMediumFindings(draft).find(({ rule, node }) => rule === error.rule && node === error.node) ?? error;
+}
+
+function refusalFor(errors: readonly Pick<Finding, 'message' | 'hint'>[]): IchorError {
+  const reasons = errors.map(({ message }) => message).join('; ');
+  const hints = [...new Set(errors.flatMap(({ hint }) => hint ?? []))].join(' ');
+
+  return new IchorError('refused', `the rebuild would fail after the wipe: ${reasons}`, {
+    hint: `Nothing was changed. ${hints}`.trim(),
+  });
 }
 
 function chartArguments(installs: readonly Step[]): { readonly charts?: Texts; readonly origins?: Texts } {

@@ -113,7 +113,7 @@ function checkMedia({ name, boot, talos }: NodeSpec): readonly BootProblem[] {
       key: 'media',
       ...byRule('boot-media-older'),
       message: `\`${name}\` boots Talos ${media.talos}, which can install ${talos} only if it supports the node’s Kubernetes and settings`,
-      hint: `Recreate the boot media with Talos ${minorOf(talos)}; patch releases do not matter.`,
+      hint: `Recreate the boot media with Talos ${needed} or later; patch releases do not matter.`,
     },
   ];
 }
