@@ -19,6 +19,7 @@ import {
 import { type NodeSpec, controlPlanes } from '../../spec/model.ts';
 import {
   bootMediaFindings,
+  emptyEndpointFindings,
   noTimeFindings,
   observationFindings,
   newClusterFindings,
@@ -200,6 +201,7 @@ function planWith(given: PlanInput, rebooted: readonly string[]): Plan {
     ...oldTalosFindings(input),
     ...displacedVolumeFindings(input),
     ...bootMediaFindings(cluster, observation, rendered),
+    ...emptyEndpointFindings(input),
   );
   // With two separate etcd clusters, plan nothing: it is unknown which one a joining or upgraded node should belong to.
   if (separateEtcds(observation).length > 0) return planOf(draft);

@@ -19,6 +19,7 @@ export { findUnusedBackup } from './backup-findings.ts';
 export { bootMediaFindings, refuseUselessMedia, resetMediaFindings } from './boot-media.ts';
 export { etcdVolumes } from './etcd-checks.ts';
 export { mayClusterExist } from './existing-cluster.ts';
+export { emptyEndpointFindings, moveEndpointHint, onlyWayToEtcd } from './joins-at-endpoint.ts';
 export { newClusterFindings } from './kept-machines.ts';
 export { installDiskFindings, observationFindings } from './machine-checks.ts';
 export { mediumFindings, nextMedium, outdatedMediaFindings } from './next-medium.ts';

@@ -15,9 +15,8 @@ import { isKept, planReboot } from './kept-machines.ts';
 import { etcdText, hasLeftEtcd, isAbandonedLearner, isVoter, readyText } from '../../observe/facts/node-state.ts';
 import { knownIpsIn } from '../../observe/facts/known-ips.ts';
 import { optional } from '../../base/record.ts';
-import { controlPlaneAtEndpoint, etcdStarters } from '../../spec/etcd-starter.ts';
-import { configValues } from '../../talos/config-values.ts';
-import { effectiveConfig } from '../../talos/effective/effective-config.ts';
+import { etcdStarters } from '../../spec/etcd-starter.ts';
+import { onlyWayToEtcd } from './joins-at-endpoint.ts';
 import { bootstrapEtcd } from './steps/bootstrap-etcd.ts';
 import { restartEtcd } from './steps/restart-etcd.ts';
 import { nodeReady } from './steps/node-ready.ts';
@@ -86,12 +85,11 @@ function planEtcd(draft: Draft): void {
 
 /** The control plane at the endpoint, if etcd has started elsewhere and `node` has no other way to find it. */
 function emptyEndpointOf(draft: Draft, node: NodeSpec): string | undefined {
-  const { cluster, observation } = draft.input;
-  const atEndpoint = controlPlaneAtEndpoint(cluster, knownIpsIn(observation));
-  const seen = atEndpoint && nodeIn(observation, atEndpoint.name);
+  const way = onlyWayToEtcd(draft.input, configOf(draft, node.name));
+  const seen = way && nodeIn(draft.input.observation, way.name);
   if (seen === undefined || isVoter(seen) || draft.inventory.etcd.existenceEvidence === undefined) return undefined;
 
-  return effectiveConfig(configValues(configOf(draft, node.name)) ?? []).discovery ? undefined : seen.node;
+  return seen.node;
 }
 
 /** Removes a stuck learner from etcd, since it would still be a learner after a reboot. */

@@ -12,7 +12,7 @@ import { byRule } from '../../reference/rules/rules.ts';
 import { controlPlaneAtEndpoint, etcdStarters } from '../../spec/etcd-starter.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { NodeSpec } from '../../spec/model.ts';
-import { kubernetesApi, planArrival, refuseUselessMedia } from '../bring-up/index.ts';
+import { kubernetesApi, moveEndpointHint, onlyWayToEtcd, planArrival, refuseUselessMedia } from '../bring-up/index.ts';
 import { planOf } from '../core/plan/finish-plan.ts';
 import type { Plan } from '../core/plan/plan.ts';
 import { requestConsent, draftOf, plannedStepIds, wasPlanned, type Draft, type PlanInput } from '../core/step/draft.ts';
@@ -49,34 +49,43 @@ export interface RestoreSource {
   readonly oldExtensionCas: readonly string[];
   /** Checks the backup against the control planes that will run on it. Throws if it does not fit. */
   readonly check: (planes: readonly string[]) => readonly Finding[];
+  /** The config that a control plane runs after the restore. */
+  readonly configOf: (plane: string) => string;
   /** True for `ichor recover`, which includes only nodes that need no further consent or repair. */
   readonly isRecovery: boolean;
   readonly choice?: MemberChoice | undefined;
 }
 
+/** The part that each machine has in a restore. */
+interface Roles {
+  readonly all: readonly ObservedNode[];
+  readonly planes: readonly ObservedNode[];
+  readonly running: readonly ObservedNode[];
+  /** The machines that the restore installs. */
+  readonly blank: readonly ObservedNode[];
+  readonly first: ObservedNode;
+  readonly joining: readonly ObservedNode[];
+  /** The control plane at the endpoint, if the restore leaves it out. */
+  readonly lostEndpoint: ObservedNode | undefined;
+  /** The control planes that look for etcd only at the lost endpoint. */
+  readonly cutOff: readonly ObservedNode[];
+}
+
 export function planRestore(input: PlanInput, backup: RestoreSource): Plan {
   const draft = draftOf(input);
-  const all = input.cluster.nodes.map((node) => ({ node, seen: draft.inventory.binding(node.name).seen }));
-  const planes = controlPlanesOf(draft);
-  refuseOtherEtcd(draft, planes);
+  refuseOtherEtcd(draft, controlPlanesOf(draft));
   // `ichor recover` skips this refusal, and asks for the `forget:NODE` consent instead.
   if (!backup.isRecovery) refuseHiddenEtcd(draft);
-  const isEtcdRunning = draft.inventory.etcd.liveEvidence !== undefined;
-  // Install no blank machine while the old etcd is alive, since the machine would join it.
-  const empty = isEtcdRunning ? [] : all.filter(({ seen }) => isBlank(seen));
-  const running = planes.filter(({ seen }) => seen.reached.kind === 'secure');
-  const first = firstControlPlane(draft, backup, [...running, ...empty]);
-  // An install may need consents, so a recovery installs at most the one control plane that it needs.
-  const blank = backup.isRecovery ? empty.filter(({ node }) => node === first.node) : empty;
+
+  const roles = rolesIn(draft, backup);
+  const { planes, running, blank, first, joining } = roles;
   const gone = planes
     .filter((one) => one.seen.facts.etcd.kind === 'unread' && (!includesNode(blank, one) || mayHideEtcd(one.seen)))
     .map(nameOf);
-  const joining = planes.filter(
-    (one) => one.node !== first.node && (includesNode(running, one) || includesNode(blank, one)),
-  );
   askForConsents(draft, backup, gone);
   draft.findings.push(...backup.check([first, ...joining].map(nameOf)));
   refuseUselessMedia(input, blank.map(nameOf));
+
   for (const { node } of blank) planArrival(draft, node);
   emptyControlPlanes(draft, running, first);
   addRecovery(draft, {
@@ -94,26 +103,62 @@ export function planRestore(input: PlanInput, backup: RestoreSource): Plan {
   });
   addRepairs(draft, backup, first.node);
   for (const { node, seen } of joining) addJoin(draft, node, first.node, seen);
+
+  addReturnOfNodes(draft, backup, roles);
+  return planOf(draft);
+}
+
+function rolesIn(draft: Draft, backup: RestoreSource): Roles {
+  const all = draft.input.cluster.nodes.map((node) => ({ node, seen: draft.inventory.binding(node.name).seen }));
+  const planes = controlPlanesOf(draft);
+  const running = planes.filter(({ seen }) => seen.reached.kind === 'secure');
+
+  // Install no blank machine while the old etcd is alive, since the machine would join it.
+  const empty = draft.inventory.etcd.liveEvidence === undefined ? all.filter(({ seen }) => isBlank(seen)) : [];
+  const first = firstControlPlane(draft, backup, [...running, ...empty]);
+
+  // An install may need consents, so a recovery installs at most the one control plane that it needs.
+  const onlyFirst = empty.filter(({ node }) => node === first.node);
+  const installable = backup.isRecovery ? onlyFirst : empty;
+
+  const lostEndpoint = planes.find(
+    (one) => !includesNode([...running, ...installable], one) && isEndpointAmong(draft, [one]),
+  );
+  const cutOff = planes.filter(
+    (one) => lostEndpoint !== undefined && onlyWayToEtcd(draft.input, backup.configOf(nameOf(one))) !== undefined,
+  );
+
+  const blank = includesNode(cutOff, first) ? onlyFirst : installable;
+  const joining = planes.filter(
+    (one) => one.node !== first.node && includesNode([...running, ...blank], one) && !includesNode(cutOff, one),
+  );
+
+  return { all, planes, running, blank, first, joining, lostEndpoint, cutOff };
+}
+
+/** Waits for the restored nodes, reboots the workers if the endpoint will answer, and names every node that is left out. */
+function addReturnOfNodes(draft: Draft, backup: RestoreSource, roles: Roles): void {
+  const { all, planes, blank, first, joining, lostEndpoint, cutOff } = roles;
   const workers = all.filter((one) => !includesNode(planes, one));
   const started = [first, ...joining, ...workers.filter((worker) => includesNode(blank, worker))];
-  const canRejoin =
-    !backup.isRecovery ||
-    !isEndpointAmong(
-      draft,
-      planes.filter((one) => !includesNode(started, one)),
-    );
+
+  const awaitsNodes = lostEndpoint === undefined || !(backup.isRecovery || includesNode(cutOff, first));
+  if (awaitsNodes && backup.hasOldRootCa) addReadyWithNewCa(draft, first, started);
+  else if (awaitsNodes) for (const { node } of started) addReady(draft, node);
+
   const rebooted = workers.filter(
     ({ seen }) =>
-      canRejoin &&
+      lostEndpoint === undefined &&
       seen.reached.kind === 'secure' &&
       (!backup.isRecovery || valueOf(seen.facts.stage)?.stage === 'running'),
   );
-  if (canRejoin && backup.hasOldRootCa) addReadyWithNewCa(draft, first, started);
-  else if (canRejoin) for (const { node } of started) addReady(draft, node);
   if (rebooted.length > 0) addEndpointWait(draft, [first, ...joining]);
   rebootWorkers(draft, rebooted);
-  draft.findings.push(...all.filter((one) => !includesNode([...started, ...rebooted], one)).map(skippedNodeFinding));
-  return planOf(draft);
+
+  for (const one of all.filter((other) => !includesNode([...started, ...rebooted], other))) {
+    if (one.node === lostEndpoint?.node) draft.findings.push(lostEndpointFinding(draft, one, first));
+    else draft.findings.push(includesNode(cutOff, one) ? cutOffFinding(one) : skippedNodeFinding(one));
+  }
 }
 
 /** The control plane that starts the restored etcd: the chosen member, else the fittest member, else the fittest of the `others`. */
@@ -393,6 +438,30 @@ function addReady(draft: Draft, { name, role }: NodeSpec): void {
     waitingFor: `${name} to be Ready`,
     estimateMs: ESTIMATES_MS.nodeReady,
   });
+}
+
+/** The only finding of a restore that is about the endpoint's node. */
+function lostEndpointFinding({ input }: Draft, { node, seen }: ObservedNode, first: ObservedNode): Finding {
+  const { name } = node;
+  const isSilent = seen.reached.kind !== 'maintenance';
+  const before = isSilent
+    ? `Once etcd is restored, start ${name} without its old data, or run \`ichor remove ${shellWord(name)}\` and delete it from the file. `
+    : '';
+
+  return {
+    ...byRule('restore-leaves-out'),
+    message: `${name} is the endpoint ${input.cluster.endpoint.host}, but ${isSilent ? 'does not answer' : 'has no config'}, and is left out of the restore`,
+    hint: `${before}${moveEndpointHint(nameOf(first))}`,
+    node: name,
+  };
+}
+
+function cutOffFinding({ node: { name } }: ObservedNode): Finding {
+  return {
+    ...byRule('restore-leaves-out'),
+    message: `${name} does not join the restored etcd: without discovery it looks for the members only at the endpoint`,
+    hint: '`ichor apply` adds it once the endpoint has moved.',
+  };
 }
 
 function skippedNodeFinding({ node: { name, role }, seen }: ObservedNode): Finding {

@@ -11,9 +11,11 @@ import {
 import { ageText, timeText } from '../../backup/names.ts';
 import { ERROR_CODES, IchorError } from '../../base/errors.ts';
 import { shellWord } from '../../base/shell-word.ts';
+import { knownIpsIn } from '../../observe/facts/known-ips.ts';
 import { hasEtcd } from '../../observe/facts/node-state.ts';
 import { nodeIn } from '../../observe/facts/observation.ts';
 import { byRule } from '../../reference/rules/rules.ts';
+import { controlPlaneAtEndpoint } from '../../spec/etcd-starter.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { readActiveMachineConfig } from '../../talos-api/resources/machine-config.ts';
 import type { Plan } from '../core/plan/plan.ts';
@@ -73,20 +75,36 @@ export function recover({ snapshot }: { readonly snapshot: DatabaseFile }): Oper
     }),
     plan: (input, facts) => planWith(input, facts, { path, isRecovery: true }),
     note: ({ observation }, facts) => recoveryNote(path, facts, observation),
-    end({ input: { cluster, observation }, plan }) {
-      const isTouched = (name: string): boolean => plan.steps.some(({ node }) => node === name);
-      const reboots = cluster.nodes
-        .filter(({ name }) => nodeIn(observation, name)?.reached.kind === 'secure' && !isTouched(name))
-        .map(({ name }) => `\`ichor reboot ${shellWord(name)}\``);
-      const then = reboots.length === 0 ? '' : ` Then clear the stale caches of the workers: ${reboots.join(', ')}.`;
+    end({ input, plan }) {
+      const rest = lostEndpointHint(input, plan);
       return {
         exit: 0,
         message: `etcd runs again, with the data of ${path}`,
-        hint: `Keep the snapshot file until the cluster is complete: \`ichor apply\` brings back what is still missing.${then}`,
+        hint: `Keep the snapshot file until the cluster is complete${rest === undefined ? ': `ichor apply` brings back what is still missing.' : `. ${rest}`}${rebootsText(input, plan)}`,
         next: 'ichor apply',
       };
     },
   };
+}
+
+/** The way to a whole cluster, if the plan has left out the control plane that is the endpoint. */
+function lostEndpointHint({ cluster, observation }: PlanInput, { findings }: Plan): string | undefined {
+  const name = controlPlaneAtEndpoint(cluster, knownIpsIn(observation))?.name;
+  const finding = findings.find(
+    ({ rule, node }) => rule === 'restore-leaves-out' && node !== undefined && node === name,
+  );
+
+  return finding && `The endpoint, ${name}, is missing. ${finding.hint}`;
+}
+
+/** A sentence to append, which names the running workers that the plan has not rebooted. */
+function rebootsText({ cluster, observation }: PlanInput, { steps }: Plan): string {
+  const isTouched = (name: string): boolean => steps.some(({ node }) => node === name);
+  const reboots = cluster.nodes
+    .filter(({ name }) => nodeIn(observation, name)?.reached.kind === 'secure' && !isTouched(name))
+    .map(({ name }) => `\`ichor reboot ${shellWord(name)}\``);
+
+  return reboots.length === 0 ? '' : ` Then clear the stale caches of the workers: ${reboots.join(', ')}.`;
 }
 
 function planWith(
@@ -103,6 +121,7 @@ function planWith(
     path,
     isRecovery,
     choice,
+    configOf: (name) => planes.find(({ node }) => node === name)?.config ?? '',
     revision: isUnsaved ? undefined : look.revision,
     from: isUnsaved ? 'of the surviving control planes' : sourceText(look),
     controlPlanes: contents.controlPlanes ?? [],
@@ -124,7 +143,7 @@ function planWith(
 const PODS_TIMEOUT_MS = 2 * 60_000;
 
 /** Builds the restore's result. Steps that need a new plan are left to `ichor apply`, since another round would restart the restore. */
-async function end({ parts: deps, plan, facts, progress, signal }: Run<RestoreFacts>): Promise<Ending> {
+async function end({ parts: deps, input, plan, facts, progress, signal }: Run<RestoreFacts>): Promise<Ending> {
   const message = `${deps.cluster.name} runs with the data ${sourceText(facts.look)}`;
   const open = progress.outcomes.flatMap(({ kind, step }) => (kind === 'replanned' ? (step.node ?? []) : []));
   if (open.length > 0)
@@ -138,6 +157,15 @@ async function end({ parts: deps, plan, facts, progress, signal }: Run<RestoreFa
     .filter((name) => !plan.steps.some(({ node }) => node === name));
   // The file may have gained nodes or add-ons since the backup, so a failing check is shown and does not fail the restore.
   progress.conditions = await deps.verify(PODS_TIMEOUT_MS, signal, absent);
+
+  const rest = lostEndpointHint(input, plan);
+  if (rest !== undefined)
+    return {
+      exit: 0,
+      message: `${message}, without ${absent.join(', ')}`,
+      hint: `Keep the backup until your workloads run. ${rest}${rebootsText(input, plan)}`,
+    };
+
   const hint =
     'Keep the backup until your workloads run. `ichor apply` brings back what was added to the file since the backup.';
   if (absent.length === 0) return { exit: 0, message, hint, next: 'ichor apply' };

@@ -9,6 +9,7 @@ import { externalCleanupHint, planRemove, toleranceFindings } from './plan-remov
 import { planReset, type ResetWork } from './plan-reset.ts';
 import { resetNode, type ResetStep } from './steps/reset-node.ts';
 import { installAdvice } from '../core/plan/consequences.ts';
+import { withLostWayToEtcd } from './lost-way-to-etcd.ts';
 import { checkNextInstall, nextMediumFindings } from './next-install.ts';
 import { withBootServer } from './read-boot-server.ts';
 import { bootServerFindings } from './way-back.ts';
@@ -24,17 +25,22 @@ export function reset(
     withoutLease: 'runs',
     idle: `${node} waits in maintenance: there is nothing to wipe`,
     stoppedHint: RUN_AGAIN,
-    plan: (input) =>
-      planOnNode(input, node, (draft) => {
+    plan(input) {
+      const plan = planOnNode(input, node, (draft) => {
         const findings = planReset(draft, { node, what, graceful, off });
         const needsInstall = resetNode.among(draft.steps).some(({ args }) => args.end !== 'back');
-        return [
-          ...findings,
-          ...checkNextInstall(draft, node),
-          ...nextMediumFindings(draft),
-          ...(needsInstall ? installAdvice(input, node) : []),
-        ];
-      }),
+
+        // The verdict on the medium replaces the file's doubt about it.
+        const ofMedium = nextMediumFindings(draft);
+        const advice = (needsInstall ? installAdvice(input, node) : []).filter(
+          ({ rule }) => rule !== 'boot-media-older' || ofMedium.length === 0,
+        );
+
+        return [...findings, ...checkNextInstall(draft, node), ...ofMedium, ...advice];
+      });
+
+      return withLostWayToEtcd(input, node, plan);
+    },
     async readFindings(deps, plan, signal, input) {
       if (!resetNode.among(plan.steps).some(({ args }) => args.systemDisk)) return [];
       const { hasBootServer = false } = await withBootServer(deps, input, node, signal);

@@ -142,9 +142,14 @@ export const RUN_RULES = {
   ],
   'endpoint-goes': [
     'warning',
-    '`endpoint` points to this node, so every kubeconfig stops working when the node is gone.',
+    '`endpoint` points to this node, so every kubeconfig stops working when the node is gone. Without discovery, it cannot join etcd again after a wipe.',
     'Set `endpoint` to a VIP or another control plane first.',
     'in-plan',
+  ],
+  'endpoint-without-etcd': [
+    'error',
+    'Without discovery, a control plane looks for etcd only at the endpoint. That is a control plane without etcd, so the node can never join.',
+    'Set `endpoint` to the address of a member until all have joined.',
   ],
   'etcd-alarm': ['warning', 'etcd has raised an alarm.', 'For NOSPACE, run `ichor etcd alarms --clear`.', 'in-plan'],
   ...RUN_BUNDLE_RULES,

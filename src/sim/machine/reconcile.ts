@@ -162,7 +162,7 @@ function reconcileControlPlane(turn: Turn, cluster: ClusterState): void {
   reconcileVip(turn, clusterOf(turn) ?? cluster);
 }
 
-/** Members find each other through discovery or the endpoint. An endpoint that is no running machine's address is assumed to work. */
+/** Members find each other through discovery or the endpoint. An endpoint that is the address of no running machine and no Node is assumed to work. */
 function canDiscoverPeers(turn: Turn, { kubernetes }: ClusterState): boolean {
   const { config } = runOf(turn);
   if (config === undefined) return false;
@@ -177,7 +177,9 @@ function canDiscoverPeers(turn: Turn, { kubernetes }: ClusterState): boolean {
   const holder = Object.keys(turn.world.machines).find((name) =>
     addressesOf(turn, name).some(({ ip }) => isEndpoint(ip)),
   );
-  return holder === undefined || kubernetes.apiServers[holder] !== undefined;
+  if (holder !== undefined) return kubernetes.apiServers[holder] !== undefined;
+
+  return !Object.values(kubernetes.nodes).some(({ addresses }) => addresses.some(isEndpoint));
 }
 
 export function staticPodStarted(turn: Turn, pod: Component): void {

@@ -9,6 +9,7 @@ import {
 import { hasEtcd, isAbandonedLearner, isVoter } from '../../../observe/facts/node-state.ts';
 import { defineStep, done, pending, type Judgement } from '../../core/step/step-kind.ts';
 import type { NodeStep } from '../../core/step/step.ts';
+import { moveEndpointHint } from '../joins-at-endpoint.ts';
 
 /** `emptyEndpoint` is a control plane without etcd, at whose address alone the node looks for the members. */
 type JoinStep = NodeStep<{ emptyEndpoint?: string }>;
@@ -67,7 +68,7 @@ function endpointHint({ args: { emptyEndpoint } }: JoinStep, { nodes }: Observat
   const voter = nodes.find(isVoter)?.node;
   if (emptyEndpoint === undefined || voter === undefined) return undefined;
 
-  return `Without the discovery service, a node looks for etcd only at the endpoint, which is ${emptyEndpoint} and has none. Set \`endpoint\` to the address of ${voter} until all have joined.`;
+  return `Without the discovery service, a node looks for etcd only at the endpoint, which is ${emptyEndpoint} and has none. ${moveEndpointHint(voter)}`;
 }
 
 function quorumHint({ nodes }: Observation): string | undefined {

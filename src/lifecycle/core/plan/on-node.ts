@@ -1,9 +1,11 @@
 /** Builds the plan for a command on one node, starting with the cleanup after killed runs. */
 import { IchorError } from '../../../base/errors.ts';
+import { knownIpsIn } from '../../../observe/facts/known-ips.ts';
 import { isTarget } from '../../../observe/inventory/inventory.ts';
 import { byRule } from '../../../reference/rules/rules.ts';
+import { controlPlaneAtEndpoint } from '../../../spec/etcd-starter.ts';
 import type { Finding } from '../../../spec/finding.ts';
-import { controlPlanes, wantedIp } from '../../../spec/model.ts';
+import { controlPlanes } from '../../../spec/model.ts';
 import { afterLeftovers, planLeftovers } from '../precautions/leftovers.ts';
 import { passGates } from '../precautions/pass-gates.ts';
 import { draftOf, type Draft, type PlanInput } from '../step/draft.ts';
@@ -35,13 +37,14 @@ export function planOnNode(
  * while a node is down.
  */
 function endpointFindings(
-  { cluster }: PlanInput,
+  { cluster, observation }: PlanInput,
   node: string,
   { isForGood, answers }: { readonly isForGood: boolean; readonly answers: boolean },
 ): readonly Finding[] {
-  const planes = controlPlanes(cluster);
   const { host } = cluster.endpoint;
-  if (planes.length < 2 || !planes.some((plane) => plane.name === node && wantedIp(plane) === host)) return [];
+  if (controlPlanes(cluster).length < 2 || controlPlaneAtEndpoint(cluster, knownIpsIn(observation))?.name !== node)
+    return [];
+
   const message = `${node} is the endpoint ${host}: without it no kubeconfig reaches the cluster`;
   const hint = 'Set `endpoint` to a VIP or another control plane, and run `ichor apply`.';
   if (isForGood && answers)

@@ -1,13 +1,13 @@
 /** Every command gives the same verdict on whether a boot medium can install a node. */
-import { cpSync } from 'node:fs';
+import { cpSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { sleep } from '../../../../src/base/system.ts';
 import { variedFile } from '../../../support/checked.ts';
 import { operatorShell } from '../../../support/operator-shell.ts';
 
-const file = (kubernetes: string): string =>
-  variedFile(`secrets: secrets.yaml, talos: v1.14.7, kubernetes: ${kubernetes}, boot: { primary: usb }`);
+const file = (kubernetes: string, media = ''): string =>
+  variedFile(`secrets: secrets.yaml, talos: v1.14.7, kubernetes: ${kubernetes}, boot: { primary: usb${media} }`);
 
 /** Talos 1.12 does not support this Kubernetes, and 1.13 installs it all the same. */
 const TOO_NEW_FOR_1_12 = file('v1.37.3');
@@ -66,4 +66,27 @@ test.each([
     );
 
   expect(await ichor('rebuild --node w --dry-run', 2)).not.toContain('boot medium');
+});
+
+test('a declared medium that is too old is named by its key, with one target', async () => {
+  const { ichor, folder } = await running(TOO_NEW_FOR_1_12);
+  writeFileSync(join(folder, 'cluster.yaml'), file('v1.37.3', ', media: { talos: v1.12.1 }'));
+
+  for (const [command, exit] of [
+    ['rebuild --node w --wipe-disk --dry-run', 4],
+    ['reset w system-disk --dry-run', 2],
+  ] as const) {
+    const said = await ichor(command, exit);
+
+    expect(said, command).toContain('w cannot be installed from its drive with Talos v1.12.1');
+    expect(said, command).toContain('`boot.media.talos`');
+    expect(said, command).not.toMatch(/waits in|Recreate the boot media/);
+  }
+});
+
+test('the apply that follows a reset does not warn of the installed Talos', async () => {
+  const { ichor } = await running(TOO_NEW_FOR_1_12);
+  await ichor('reset w --yes --confirm erase:w');
+
+  expect(await ichor('plan', 2)).not.toContain('already-installed');
 });

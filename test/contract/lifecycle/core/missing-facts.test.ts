@@ -118,6 +118,7 @@ test('no unread fact of a healthy cluster gives a cause, an error in the plan, o
     oldExtensionCas: [],
     check: () => [],
     isRecovery: false,
+    configOf: () => '',
   };
   const cases = [...withEachFieldBlank(observation)].filter(({ path }) => path.includes("'unread'"));
   const wrong: string[] = [];
