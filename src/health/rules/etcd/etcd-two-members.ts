@@ -18,7 +18,7 @@ export const etcdTwoMembers: Rule = {
     if (voters.length !== 2) return false;
     const planes = evidence.nodes.filter(({ isControlPlane }) => isControlPlane).length;
     return {
-      evidence: [`members: ${voters.map(({ hostname }) => hostname).join(', ')}`],
+      evidence: [voters.map(({ hostname }) => hostname).join(', ')],
       ...(planes > 2 && {
         involves: namesOf(controlPlaneEvidence(evidence)).filter(
           (name) => !voters.some(({ hostname }) => hostname === name),
