@@ -268,23 +268,20 @@ test.each([
   ['a sound change', { machine: { kubelet: { extraConfig: { maxPods: 99 } } } }, 'maxPods: 99', 130],
   ['a crash', reservation.patch, reservation.mark, 3],
   ['broken DNS', dnsAddress.patch, dnsAddress.mark, 3],
-])(
-  'a run that winds down after %s judges the changed node, and changes no other',
-  async (_, patch, mark, exit) => {
-    const windDown = new AbortController();
-    const world = await withEventAt(withPatches(`${FILES.three}${KEY}`, patch), /^step-waiting change-config/, () =>
-      windDown.abort(),
-    );
+])('a run that winds down after %s judges the changed node, and changes no other', async (_, patch, mark, exit) => {
+  const windDown = new AbortController();
+  const world = await withEventAt(withPatches(`${FILES.three}${KEY}`, patch), /^step-waiting change-config/, () =>
+    windDown.abort(),
+  );
 
-    const result = await world.using((opened) =>
-      opened.apply({ windDown: windDown.signal }, new AbortController().signal),
-    );
+  const result = await world.using((opened) =>
+    opened.apply({ windDown: windDown.signal }, new AbortController().signal),
+  );
 
-    expect(result.exit, result.message).toBe(exit);
-    expect(await nodesWith(world, mark)).toEqual(exit === 3 ? [] : ['cp-1']);
-    expect(world.changes().filter((call) => !call.startsWith('cp-1 '))).toEqual([]);
-  },
-);
+  expect(result.exit, result.message).toBe(exit);
+  expect(await nodesWith(world, mark)).toEqual(exit === 3 ? [] : ['cp-1']);
+  expect(world.changes().filter((call) => !call.startsWith('cp-1 '))).toEqual([]);
+});
 
 const SOUND_FOR_ETCD = { cluster: { etcd: { extraArgs: { 'heartbeat-interval': '150' } } } };
 const WITH_NEW_ETCD = FILES.three.replaceAll('role: controlplane', `$&, patches: [${JSON.stringify(SOUND_FOR_ETCD)}]`);
