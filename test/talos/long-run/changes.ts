@@ -39,7 +39,10 @@ export const CHANGES: Readonly<Record<string, Move>> = {
   async 'a wrong kubelet flag is taken back'(lab, node) {
     const base = lab.file;
     patchNode(lab, node, { machine: { kubelet: { extraArgs: { 'max-pods': 'many' } } } });
-    await lab.ichorUntil(APPLY, /invalid argument "many"/).finally(() => lab.write(base));
+    const { text } = await lab.ichor(APPLY, 3).finally(() => lab.write(base));
+
+    expect(text).toMatch(/invalid argument .*many[^]*The change was taken back/);
+    expect(lab.takeReverts()).toHaveLength(1);
     await lab.ichor(APPLY);
   },
   async 'a host entry, with a plan that another edit outdates'(lab, node) {

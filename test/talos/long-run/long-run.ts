@@ -84,6 +84,8 @@ async function expectWell(lab: Lab): Promise<void> {
 /** What a user tries first. If that does not help, the run ends. */
 async function repair(lab: Lab): Promise<void> {
   await lab.killCommands();
+  // The next move does not answer for them.
+  lab.takeReverts();
   lab.application.allow('outage', 'lost-file', 'lost-tokens');
   await lab.ichor('apply --yes');
   await lab.eventually(() => expectHealthy(lab));
