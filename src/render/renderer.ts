@@ -3,6 +3,7 @@
  * for the life of the renderer. Each node's config is the same as if it were rendered alone.
  */
 import { IchorError, messageOf } from '../base/errors.ts';
+import { once } from '../base/once.ts';
 import type { MigrationNotice } from '../talos/migrate/migrate.ts';
 import type { Cluster, NodeSpec, Patch } from '../spec/model.ts';
 import type { FeatureGate } from '../catalog/features/feature.ts';
@@ -18,6 +19,7 @@ import { createPatcher, type Patcher } from '../talos/patch/patch.ts';
 import type { SecretsBundle } from '../talos/secrets-bundle.ts';
 import { toEmittable, encodeTyped, type ConfigDocument } from '../talos/values/document.ts';
 import { SharedValues } from '../talos/values/shared-values.ts';
+import type { WriteContext } from '../talos/values/write.ts';
 import { WrittenForms } from '../talos/values/written-forms.ts';
 import type { Emittable } from '../talos/yaml/emit.ts';
 import { etcdFormForPatch, finalEtcdForm } from './etcd-form.ts';
@@ -166,7 +168,7 @@ class TalosRenderer {
         return all.map((document) => toEmittable(document, writeContext));
       },
       get effective() {
-        return effectiveConfig(plainDocuments(all, writeContext).map(({ value }) => value));
+        return effectiveWithHistory(all, { steps, settings }, writeContext);
       },
       warnings,
       losses,
@@ -219,6 +221,22 @@ class TalosRenderer {
 interface ConfigSnapshot {
   readonly source: string | Patch;
   readonly documents: readonly ConfigDocument[];
+}
+
+/** The earlier states are read only on demand. A config without patches has no history. */
+function effectiveWithHistory(
+  all: readonly ConfigDocument[],
+  { steps, settings }: { readonly steps: readonly ConfigSnapshot[]; readonly settings: readonly Setting[] },
+  context: WriteContext,
+): EffectiveConfig {
+  const effectiveOf = (documents: readonly ConfigDocument[]): EffectiveConfig =>
+    effectiveConfig(plainDocuments(documents, context).map(({ value }) => value));
+  const final = effectiveOf(all);
+  if (steps.length === 1) return final;
+
+  const configs = steps.map(({ documents }) => once(() => effectiveOf(documents)));
+
+  return { ...final, history: { settings, after: (count) => configs[count]?.() ?? final } };
 }
 
 /** The error for a JSON patch on a multi-document config. It names each document's source, because earlier steps may have added documents. */

@@ -33,11 +33,15 @@ export interface ImportedProject {
   readonly findings: readonly Finding[];
 }
 
-export async function importProject(name: string): Promise<ImportedProject> {
+/** `texts` replace files of the project. */
+export async function importProject(
+  name: string,
+  texts: Readonly<Record<string, string>> = {},
+): Promise<ImportedProject> {
   const folder = join(PROJECTS, name);
   const readFile = (path: string): string | undefined => {
     const full = resolve(folder, path);
-    return existsSync(full) ? readFileSync(full, 'utf8') : undefined;
+    return texts[path] ?? (existsSync(full) ? readFileSync(full, 'utf8') : undefined);
   };
   const project = await readProject({
     file: 'talconfig.yaml',

@@ -3,6 +3,7 @@ import { parse, stringify } from 'yaml';
 import { sampled } from '../../../test/support/runs.ts';
 import { silentContext } from '../../../test/support/cli-in-process.ts';
 import { bundle } from '../../../test/support/talhelper-import.ts';
+import { loadConfigured } from '../../render/configured.ts';
 import { verifyCluster } from '../project/verify.ts';
 import { configsIn, type MachineFacts } from '../../spec/import/machine-configs.ts';
 import type { Cluster } from '../../spec/model.ts';
@@ -290,5 +291,21 @@ it('the running image is imported as `image` keys, including multi-line values, 
   expect(parse(text).nodes.cp).toMatchObject({
     image: { overlay, extensions: ['zfs', 'btrfs'], arch: 'arm64' },
     boot: { media: { schematic: id } },
+  });
+});
+
+describe.each(['v1.13.9', 'v1.14.1'])('the install disk on Talos %s', (talos) => {
+  const selector = talos === 'v1.13.9' ? ['machine: { install: { diskSelector: { serial: A } } }'] : [];
+
+  it.each([
+    ['a config', selector, {}],
+    ['a running node', [], { installDisk: { serial: 'B' } }],
+    ['a running node with a selector', selector, { installDisk: { serial: 'B' } }],
+  ])('is written for %s so that no patch disagrees', async (_, patches, facts) => {
+    const { text } = await importOf(generated(talos, patches), facts);
+
+    const { findings } = await loadConfigured({ path: 'cluster.yaml', readFile: () => text });
+
+    expect(findings.filter(({ rule }) => rule === 'overridden-by-patch')).toEqual([]);
   });
 });

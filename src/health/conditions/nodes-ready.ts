@@ -32,7 +32,7 @@ export const nodesReady: HealthCheck = {
       return leavesCniToUser(input.cluster)
         ? {
             ...waiting(
-              `${count} wait for a CNI: the ${input.cluster.running ? 'machine config' : 'file'} says \`cni: none\`, install one now`,
+              `${count} wait for a CNI: the ${input.cluster.running ? 'machine config' : 'file or a patch'} says \`cni: none\`, install one now`,
             ),
             ...details,
           }

@@ -224,6 +224,12 @@ export const NETWORK_RULES = {
     'Leave kube-proxy on, or use Cilium.',
     { breaks: ['bootstrap'] },
   ],
+  'nodes-not-in-no-proxy': [
+    'warning',
+    'A patch gives the nodes `https_proxy`, and `no_proxy` does not cover their addresses. A worker then asks for its certificate through the proxy.',
+    "Add the nodes' subnet to `no_proxy`.",
+    'advice',
+  ],
   'other-node-address': [
     'warning',
     'A node has several addresses, and the kubelet or etcd would not choose the one in `address`.',
@@ -231,9 +237,9 @@ export const NETWORK_RULES = {
     'advice',
   ],
   'overridden-by-patch': [
-    'warning',
-    'A patch overrides an address, gateway or MTU that the cluster file sets.',
-    'Write the same value in both, or remove the link from the patch.',
+    'warning or notice',
+    'A patch and a key of the cluster file disagree, so one of them has no effect. It is a warning for an address, a gateway, an MTU, the install disk and the CNI.',
+    'Write the same value in both, or remove the setting from one of them.',
     'no-effect',
   ],
   'pod-range-too-large': [

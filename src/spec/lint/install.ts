@@ -76,7 +76,7 @@ function checkDisk(cluster: ConfiguredCluster, node: NodeSpec): readonly Finding
       ? missingDiskProblem(node)
       : (anyDiskProblem(node, target) ?? installDiskProblem(cluster, node, choiceOf(target)));
   if (problem === undefined) return [];
-  const place = target.kind === 'none' ? [] : CONFIG_PATHS;
+  const place = pathsOf(target);
   return [
     findingIn(
       cluster,
@@ -84,6 +84,13 @@ function checkDisk(cluster: ConfiguredCluster, node: NodeSpec): readonly Finding
       { node, config: place, kinds: CONFIG_KINDS, spec: specPaths(node) },
     ),
   ];
+}
+
+/** The fields that can have set the target. A path in a patch does not replace a selector. */
+function pathsOf(target: InstallTarget): readonly Path[] {
+  if (target.kind === 'none') return [];
+
+  return target.kind === 'selector' ? CONFIG_PATHS.filter((path) => path.at(-1) !== 'disk') : CONFIG_PATHS;
 }
 
 /** Only a notice, because hypervisors reuse serial numbers across VMs. */
@@ -184,8 +191,14 @@ function installDiskProblem(cluster: ConfiguredCluster, node: NodeSpec, choice: 
   return {
     ...byRule('install-disk-by-name'),
     message: `\`${node.name}\` installs to ${device}: such names change with the order in which disks are found, and a machine without that device stays in maintenance without an error message`,
-    hint: 'Use the selector that `ichor discover` shows for the disk.',
+    hint: hasStableSelector(node)
+      ? 'Remove the disk from the patch, so that `install.disk` counts.'
+      : 'Use the selector that `ichor discover` shows for the disk.',
   };
+}
+
+function hasStableSelector({ install: { disk } }: NodeSpec): boolean {
+  return disk !== undefined && disk.name === undefined && disk.match === undefined;
 }
 
 function checkInstallPatches(cluster: ConfiguredCluster, node: NodeSpec): readonly Finding[] {

@@ -34,9 +34,13 @@ describe('the effective network', () => {
     [
       '10.0.4.112/24',
       '10.0.4.1',
-      ['`address` 10.0.4.111 has no effect on `w-1`: a patch gives it 10.0.4.112/24 instead'],
+      ['`address` (cluster.yaml:14) has no effect on `w-1`: a patch gives it 10.0.4.112/24 instead'],
     ],
-    ['10.0.4.111/24', '10.0.4.9', ['`gateway` 10.0.4.1 has no effect on `w-1`: a patch gives it 10.0.4.9 instead']],
+    [
+      '10.0.4.111/24',
+      '10.0.4.9',
+      ['`gateway` (cluster.yaml:8) has no effect on `w-1`: a patch gives it 10.0.4.9 instead'],
+    ],
   ])(
     'keys are compared with a patch that replaces the link, with the address %s and the gateway %s',
     async (address, gateway, messages) => {
@@ -56,7 +60,7 @@ describe('the effective network', () => {
     ['address: dhcp', '`address: dhcp` has no effect on `w-1`: its link does not exist'],
     [
       'address: 10.0.4.111, links: [{ mac: "00:23:24:00:00:11", mtu: 9000 }]',
-      '`mtu` 9000 has no effect on `w-1`: a patch gives its link 1500 instead',
+      '`mtu` (cluster.yaml:14) has no effect on `w-1`: a patch gives its link 1500 instead',
     ],
   ])('%s is reported as having no effect on an imported network', async (keys, message) => {
     const device = '{ deviceSelector: { hardwareAddr: "00:23:24:00:00:11" }, addresses: [10.0.4.111/24], mtu: 1500 }';

@@ -3,7 +3,6 @@
  * change nothing.
  */
 import { plural } from '../../base/plural.ts';
-import { byRule } from '../../reference/rules/rules.ts';
 import type { EffectiveConfig } from '../../talos/effective/effective-config.ts';
 import { ipOf, type EffectiveLink } from '../../talos/effective/links.ts';
 import type { Finding } from '../finding.ts';
@@ -11,7 +10,8 @@ import { canonicalIp } from '../ip.ts';
 import type { NodeSpec } from '../model.ts';
 import { PRIMARY_ALIAS } from '../network/wanted-links.ts';
 import { linkSourcePosition } from './node-network.ts';
-import type { LintedCluster } from './rule.ts';
+import { keyAt } from './overridden-keys.ts';
+import { firstSourcePosition, type LintedCluster } from './rule.ts';
 
 export function checkOverridden(
   cluster: LintedCluster,
@@ -44,10 +44,11 @@ function checkDeletedPrimaryLink(
 }
 
 function checkMtuOverride(cluster: LintedCluster, node: NodeSpec, links: readonly EffectiveLink[]): readonly Finding[] {
-  return node.links.flatMap(({ mac, mtu }) => {
+  return node.links.flatMap(({ mac, mtu }, index) => {
     const link = links.find(({ selector }) => selector.kind === 'mac' && selector.mac === mac?.toLowerCase());
     if (mtu === undefined || link === undefined || link.mtu === mtu) return [];
-    const message = `\`mtu\` ${mtu} has no effect on \`${node.name}\`: a patch gives its link ${link.mtu ?? 'the default'} instead`;
+    const key = keyAt('mtu', firstSourcePosition(cluster, ['nodes', node.name, 'links', index, 'mtu']));
+    const message = `${key} has no effect on \`${node.name}\`: a patch gives its link ${link.mtu ?? 'the default'} instead`;
     return [{ ...overrideFindingFields(cluster, node, link), message }];
   });
 }
@@ -55,7 +56,7 @@ function checkMtuOverride(cluster: LintedCluster, node: NodeSpec, links: readonl
 function overrideFindingFields(cluster: LintedCluster, node: NodeSpec, link: EffectiveLink): Omit<Finding, 'message'> {
   const where = linkSourcePosition(cluster, node, link);
   const hint = 'Write the same value into the patch, or remove the link from the patches.';
-  return { ...byRule('overridden-by-patch'), hint, node: node.name, ...(where && { where }) };
+  return { severity: 'warning', rule: 'overridden-by-patch', hint, node: node.name, ...(where && { where }) };
 }
 
 function checkAddressOverride(
@@ -68,11 +69,12 @@ function checkAddressOverride(
   const own = links.find(({ addresses }) => addresses.some((cidr) => isSame(ipOf(cidr), address.ip)));
   const link = own ?? links.find(({ addresses }) => addresses.length > 0);
   if (link === undefined) return [];
-  const overridden = (key: string, wanted: string, given: readonly string[]): readonly Finding[] => {
-    const message = `\`${key}\` ${wanted} has no effect on \`${node.name}\`: a patch gives it ${given.join(', ')} instead`;
+  const overridden = (key: string, given: readonly string[]): readonly Finding[] => {
+    const title = keyAt(key, firstSourcePosition(cluster, ['nodes', node.name, key], ['network', key]));
+    const message = `${title} has no effect on \`${node.name}\`: a patch gives it ${given.join(', ')} instead`;
     return [{ ...overrideFindingFields(cluster, node, link), message }];
   };
-  if (own === undefined) return overridden('address', address.ip, link.addresses);
+  if (own === undefined) return overridden('address', link.addresses);
   const { gateway } = node;
   const gateways = links.flatMap(({ routes }) =>
     routes.flatMap((route) => (route.network === undefined ? (route.gateway ?? []) : [])),
@@ -84,7 +86,7 @@ function checkAddressOverride(
       'A default route under `links` replaces `gateway`. To use both gateways, list both routes under `links`.';
     return [{ ...overrideFindingFields(cluster, node, link), message, hint }];
   }
-  return overridden('gateway', gateway, gateways);
+  return overridden('gateway', gateways);
 }
 
 function isSame(one: string, other: string): boolean {

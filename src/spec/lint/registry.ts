@@ -39,6 +39,8 @@ import { metaRule } from './meta.ts';
 import { networkRules } from './network.ts';
 import { noEffectRule } from './no-effect.ts';
 import { noWorkersRule } from './no-workers.ts';
+import { nodeProxyRule } from './node-proxy.ts';
+import { overriddenKeysRule } from './overridden-keys.ts';
 import { notActedOnRule } from './not-acted-on.ts';
 import { etcdArgumentRule, evictionRule, patchRules, unfilledRule } from './patches.ts';
 import { powerRule } from './power.ts';
@@ -108,6 +110,8 @@ const CONFIG_RULES: readonly ConfigRule[] = [
   ipv6Rule,
   podDnsRule,
   ...networkRules,
+  overriddenKeysRule,
+  nodeProxyRule,
   bondRule,
   vlanSelectorRule,
   kubeSpanRule,

@@ -58,6 +58,16 @@ export interface EffectiveConfig {
   readonly uniqueLists?: () => readonly UniqueList[];
   /** True if any value of the final config contains the text. Values that a later patch deleted or replaced do not count. */
   readonly mentions: (text: string) => boolean;
+  /** Present if the config was rendered from a cluster file with patches. */
+  readonly history?: ConfigHistory;
+}
+
+/** How a rendered config came about, layer by layer. */
+export interface ConfigHistory {
+  /** What the keys of the cluster file were rendered as, each with its path in that file. */
+  readonly settings: readonly { readonly from: readonly string[]; readonly fragments: readonly ConfigRecord[] }[];
+  /** The config with the keys of the file and only the node's first `count` patches. */
+  readonly after: (count: number) => EffectiveConfig;
 }
 
 /** `documents` are all documents of one config, as plain data. The result's methods read them lazily. */

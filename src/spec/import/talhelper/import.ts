@@ -33,6 +33,7 @@ import { withSentLiterals } from './literals.ts';
 import { evaluatedPatches, isTemplate, renderAsTalhelper, repeatedKernelArgs } from './made.ts';
 import { nodeSettings } from './node.ts';
 import { nodeNotes } from './notes.ts';
+import { withoutOverruledKeys } from './overruled-keys.ts';
 import type { PatchSource } from './patch-reader.ts';
 import { requiredText, type Project, type ProjectNode } from './project.ts';
 import { clusterRemarks, nodeRemarks } from './subjects.ts';
@@ -88,10 +89,7 @@ export function importTalhelper(project: Project, tools: ImportTools): Talhelper
   const keys = clusterValues(project, { nodes, vip, subnet, bundle: tools.bundle, relocated: tools.relocated });
   const complete = drafts.map((node) => withIssuer(node, project, { ...keys, talos }));
   const plain: SpecDraft = {
-    header: [
-      `Imported from ${project.file} of talhelper. ${plural(drafts.length, 'One node', `${drafts.length} nodes`)}; \`ichor check\` says what to fix,`,
-      '`ichor render` shows the machine configs.',
-    ],
+    header: headerLines(project, drafts.length),
     values: { ...keys, talos },
     nodes: subnet === undefined ? complete : complete.map((node) => withoutPrefix(node, subnet)),
     patches: [...clusterPatches(project, keys['endpoint']), ...draftPatches(leading, tools)],
@@ -103,7 +101,9 @@ export function importTalhelper(project: Project, tools: ImportTools): Talhelper
           : "reuses talhelper's secrets file",
     },
   };
-  const { draft, variables } = withReferences(withSentLiterals(plain, project, tools.bundle), {
+  const sources = nodes.map(({ source }) => source);
+  const agreeing = withoutOverruledKeys(plain, { project, sources, bundle: tools.bundle });
+  const { draft, variables } = withReferences(withSentLiterals(agreeing, project, tools.bundle), {
     ...project.variables,
     secret: secrets,
   });
@@ -129,6 +129,13 @@ export function importTalhelper(project: Project, tools: ImportTools): Talhelper
     ],
     files: [...new Set(patches.flatMap(({ reference }) => (reference === undefined ? [] : [reference.slice(1)])))],
   };
+}
+
+function headerLines({ file }: Project, nodes: number): readonly string[] {
+  return [
+    `Imported from ${file} of talhelper. ${plural(nodes, 'One node', `${nodes} nodes`)}; \`ichor check\` says what to fix,`,
+    '`ichor render` shows the machine configs.',
+  ];
 }
 
 /** The variable for the secretbox key. Empty unless the project has a secrets file and uses the Talos 1.14 documents. */

@@ -84,19 +84,24 @@ interface InstallDraft {
   readonly patches: readonly DraftPatch[];
 }
 
-/** If both a disk and a selector are set, the selector wins, as in Talos. */
-function installDraft(values: PlainMap): InstallDraft {
-  const disk = asText(values['installDisk']) ?? '';
-  const selector = isRecord(values['installDiskSelector']) ? values['installDiskSelector'] : undefined;
-  if (selector === undefined) return { installValues: disk === '' ? undefined : { disk }, patches: [] };
-  const written = Object.fromEntries(
+export const SELECTOR_WINS = 'the disk selector takes precedence';
+
+export function selectorKeys(selector: PlainMap): PlainMap {
+  return Object.fromEntries(
     Object.entries(selector).map(([key, value]) => [
       key,
       key === 'size' ? normalizeSizeUnit(asText(value) ?? '') : (asText(value) ?? ''),
     ]),
   );
-  const patch = { text: patchYaml({ machine: { install: { disk } } }), comment: 'the disk selector takes precedence' };
-  return { installValues: { disk: written }, patches: disk === '' ? [] : [patch] };
+}
+
+/** If both a disk and a selector are set, the selector wins, as in Talos. */
+function installDraft(values: PlainMap): InstallDraft {
+  const disk = asText(values['installDisk']) ?? '';
+  const selector = isRecord(values['installDiskSelector']) ? values['installDiskSelector'] : undefined;
+  if (selector === undefined) return { installValues: disk === '' ? undefined : { disk }, patches: [] };
+  const patch = { text: patchYaml({ machine: { install: { disk } } }), comment: SELECTOR_WINS };
+  return { installValues: { disk: selectorKeys(selector) }, patches: disk === '' ? [] : [patch] };
 }
 
 /** Normalises the unit, which Talos reads case-insensitively: `<= 300Gb` → `<= 300GB`. */

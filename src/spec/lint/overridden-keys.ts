@@ -1,0 +1,110 @@
+/**
+ * Reports a key of the cluster file and a patch that disagree, whichever of them wins. The config is compared before and after the patches,
+ * so a value that a patch only repeats, adds to or moves into another form is no finding. `overridden-network.ts` has the primary link.
+ */
+import { isDeepStrictEqual } from 'node:util';
+import type { SourcePosition } from '../../base/errors.ts';
+import { optional } from '../../base/record.ts';
+import type { ConfigHistory, EffectiveConfig } from '../../talos/effective/effective-config.ts';
+import type { Finding } from '../finding.ts';
+import type { NodeSpec } from '../model.ts';
+import { valueAt, type PatchDocument } from '../patch-facts.ts';
+import type { Path } from '../tree.ts';
+import { keysOf, type PatchableKey } from './patchable-keys.ts';
+import { firstSourcePosition, type ConfigRule, type ConfiguredCluster } from './rule.ts';
+
+export const overriddenKeysRule: ConfigRule = {
+  name: 'no patch disagrees with a key of the file',
+  check: (cluster) => cluster.nodes.flatMap((node) => checkNode(cluster, node)),
+};
+
+/** Names a key with its place, for a finding that points at a patch. */
+export function keyAt(name: string, where: SourcePosition | undefined): string {
+  return where === undefined ? `\`${name}\`` : `\`${name}\` (${where.file}:${where.line})`;
+}
+
+interface PatchedNode {
+  readonly node: NodeSpec;
+  readonly config: EffectiveConfig;
+  readonly history: ConfigHistory;
+  readonly documents: readonly PatchDocument[];
+}
+
+interface Conflict {
+  readonly message: string;
+  readonly hint: string;
+  readonly where: SourcePosition | undefined;
+}
+
+function checkNode(cluster: ConfiguredCluster, node: NodeSpec): readonly Finding[] {
+  const config = node.patches.length === 0 ? undefined : cluster.configOf(node);
+  const history = config?.history;
+  if (config === undefined || history === undefined) return [];
+
+  const patched = { node, config, history, documents: cluster.patchesOf(node).documents };
+
+  return keysOf(cluster, node, history).flatMap((key): readonly Finding[] => {
+    const written = firstSourcePosition(cluster, ...key.written);
+    if (written === undefined) return [];
+
+    const title = keyAt(key.name, written);
+    const conflict = patchWins(patched, key, title) ?? keyWins(patched, key, title);
+    if (conflict === undefined) return [];
+
+    const { message, hint, where } = conflict;
+    const severity = key.isVital === true ? 'warning' : 'notice';
+
+    return [{ severity, rule: 'overridden-by-patch', node: node.name, message, hint, ...optional('where', where) }];
+  });
+}
+
+function patchWins(patched: PatchedNode, key: PatchableKey, title: string): Conflict | undefined {
+  const { node, config, history } = patched;
+  const [wanted, given] = [key.read(history.after(0)), key.read(config)];
+  const isKept = (values: readonly string[]): boolean => wanted.every((value) => values.includes(value));
+  if (isKept(given)) return undefined;
+
+  const patch = node.patches.findLast((_, index) => !isDeepStrictEqual(key.read(history.after(index)), given));
+  // Patches are parsed once for all nodes, so a document may belong to another node's copy of this one.
+  const documents = patched.documents.filter((one) => isDeepStrictEqual(one.patch.origin.where, patch?.origin.where));
+  const field = lastField(documents, key);
+  if (field !== undefined && key.isRepeatedBy?.(field.value) === true) return undefined;
+
+  const where = field?.where ?? patch?.origin.where;
+  const hint = 'The patch wins. Remove the setting from the patch, or make the key agree with it.';
+  if (key.part !== undefined)
+    return { message: `a patch overrides ${key.part}, which ${title} sets on \`${node.name}\``, hint, where };
+
+  const change = given.length === 0 ? 'removes it' : `gives it ${given.join(', ')} instead`;
+
+  return { message: `${title} has no effect on \`${node.name}\`: a patch ${change}`, hint, where };
+}
+
+function keyWins({ node, config, documents }: PatchedNode, key: PatchableKey, title: string): Conflict | undefined {
+  const field = lastField(documents, key);
+  if (field === undefined || key.isIgnored?.(field, config) !== true) return undefined;
+
+  return {
+    message: `\`${field.path.join('.')}\` of a patch has no effect on \`${node.name}\`: ${title} overrides it`,
+    hint: 'The key wins. Remove the setting from the patch, or change the key.',
+    where: field.where,
+  };
+}
+
+interface Field {
+  readonly path: Path;
+  readonly value: unknown;
+  readonly where: SourcePosition | undefined;
+}
+
+/** The last place at which one of the documents has a field of the key. */
+function lastField(documents: readonly PatchDocument[], { fields }: PatchableKey): Field | undefined {
+  for (const document of documents.toReversed()) {
+    for (const [kind, ...path] of fields) {
+      const value = document.kind === kind ? valueAt(document.value, ...path) : undefined;
+      if (value !== undefined) return { path, value, where: document.place(path) };
+    }
+  }
+
+  return undefined;
+}
