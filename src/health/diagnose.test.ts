@@ -138,6 +138,14 @@ describe('during a boot or a run', () => {
 
 /** For each rule that only explains error messages: a message that matches, and a similar message that must not. */
 const MESSAGES: Readonly<Record<string, readonly string[]>> = {
+  'metrics-unavailable': [
+    'error: Metrics API not available',
+    'x509: cannot validate certificate for 10.0.4.9 because it has no IP SANs',
+  ],
+  'proxy-between-nodes': [
+    'failed to sign API server CSR: failed to do connect handshake',
+    'failed to sign API server CSR: i/o timeout',
+  ],
   'talosconfig-mismatch': [
     'authentication handshake failed: x509: certificate signed by unknown authority',
     'x509: certificate signed by unknown authority',

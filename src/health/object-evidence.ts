@@ -25,6 +25,10 @@ export interface ObjectReadings {
   readonly kubeletErrors: readonly { readonly node: string; readonly error: string }[];
   /** The NetworkPolicies that together cut CoreDNS off. */
   readonly dnsPolicies: readonly string[];
+  /** The NetworkPolicies of a cluster on flannel in which nothing enforces them. */
+  readonly ignoredPolicies?: readonly string[];
+  /** The last error of each pod behind an unavailable APIService. */
+  readonly apiErrors?: readonly { readonly service: string; readonly pod: string; readonly text: string }[];
   /** The zones of CoreDNS' `kubernetes` plugin. Absent if they cannot be determined from the Corefile. */
   readonly dnsZones: readonly string[];
   /** The last errors of kube-proxy, CoreDNS and the CNI's agents. */

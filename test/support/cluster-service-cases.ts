@@ -176,6 +176,7 @@ export const CLUSTER_SERVICE_CASES: Readonly<Record<string, readonly Change[]>> 
     '169.254.20.10',
   ),
   'dns-policy-blocks': each((dnsPolicies) => kube({ dnsPolicies }), ['kube-system/deny'], []),
+  'network-policies-ignored': each((ignoredPolicies) => kube({ ignoredPolicies }), ['shop/closed'], []),
   'corefile-invalid': [logs([600, RELOAD]), logs([600, RELOAD], [60, '[INFO] Reloading complete'])],
   'system-pod-errors': [
     logs([30, WATCH], [5, WATCH]),

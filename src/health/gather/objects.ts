@@ -3,8 +3,8 @@ import type { ObjectReadings } from '../object-evidence.ts';
 import { readDenials, readRefusals } from './admission.ts';
 import { readBacklog, readDeletions, readKubelets, readLeases, readPlacements } from './controllers.ts';
 import type { KubernetesSource } from './kubernetes.ts';
-import { readPodErrors, readPodLogs, readIssuerErrors } from './pod-logs.ts';
-import { readDnsPolicies, readDnsZones, readServices } from './services.ts';
+import { readApiErrors, readPodErrors, readPodLogs, readIssuerErrors } from './pod-logs.ts';
+import { readDnsPolicies, readDnsZones, readIgnoredPolicies, readServices } from './services.ts';
 
 const READERS: Readonly<Record<string, (source: KubernetesSource) => Promise<Partial<ObjectReadings>>>> = {
   'Services and webhooks': readServices,
@@ -16,9 +16,11 @@ const READERS: Readonly<Record<string, (source: KubernetesSource) => Promise<Par
   'the pods of each Node': readPlacements,
   kubelets: readKubelets,
   NetworkPolicies: readDnsPolicies,
+  'the enforcement of NetworkPolicies': readIgnoredPolicies,
   Corefile: readDnsZones,
   'logs of system pods': readPodLogs,
   'errors of system pods': readPodErrors,
+  'logs behind APIServices': readApiErrors,
   'logs of the API servers': readIssuerErrors,
 };
 

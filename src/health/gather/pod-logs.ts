@@ -7,11 +7,14 @@ import type { ObjectReadings } from '../object-evidence.ts';
 import type { KubernetesSource } from './kubernetes.ts';
 import { withTimestamps } from './log-lines.ts';
 import { isActive, nameOf, startedAt } from './object-fields.ts';
+import { podsBehind } from './services.ts';
+import { toUnavailableApi } from './system-workloads.ts';
 import { CNI_AGENT } from '../search.ts';
 import { OIDC_FAILURE, SETTLING_MS } from '../object-facts.ts';
 import { isPodError } from '../repeated-errors.ts';
 
 const TAIL_LINES = 30;
+const FAILURE = /error|fatal|panic:|fail/i;
 
 /** The end of the log of each of the pod's containers, oldest line first. */
 export async function readPodLog(
@@ -71,6 +74,26 @@ export async function readIssuerErrors({ list, podLog }: KubernetesSource): Prom
       return last === undefined ? [] : [{ node, ...last }];
     });
   return { issuerErrors: (await Promise.all(logs)).flat() };
+}
+
+/** Reads the last error of each pod behind an unavailable APIService, in any namespace. */
+export async function readApiErrors({ list, podLog }: KubernetesSource): Promise<Partial<ObjectReadings>> {
+  const [apis, services, pods] = await Promise.all([list('apiservices'), list('services'), list('pods')]);
+  const unavailable = new Set(apis.map((api) => toUnavailableApi(api)?.service));
+
+  const logs = services
+    .filter((service) => unavailable.has(nameOf(service)))
+    .flatMap((service) =>
+      podsBehind(service, pods).map(async (pod) => {
+        const lines = await podLog(textAt(pod, 'spec', 'nodeName') ?? '', nameOf(pod));
+        const last = lines.findLast(({ text }) => isPodError(text)) ?? lines.findLast(({ text }) => FAILURE.test(text));
+
+        return last === undefined ? [] : [{ service: nameOf(service), pod: nameOf(pod), text: last.text }];
+      }),
+    );
+  const apiErrors = (await Promise.all(logs)).flat();
+
+  return apiErrors.length === 0 ? {} : { apiErrors };
 }
 
 /** Leaves out a pod's first minute, in which it waits for others. */

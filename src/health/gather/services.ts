@@ -43,6 +43,15 @@ function hasDnsPort(service: LiveObject): boolean {
   return listAt(service, 'spec', 'ports').some((port) => valueAt(port, 'port') === 53);
 }
 
+export function podsBehind(service: LiveObject, pods: readonly LiveObject[]): readonly LiveObject[] {
+  const matchLabels = mapAt(service, 'spec', 'selector');
+  if (Object.keys(matchLabels).length === 0) return [];
+
+  return pods.filter(
+    (pod) => pod.metadata.namespace === service.metadata.namespace && isActive(pod) && selects({ matchLabels }, pod),
+  );
+}
+
 function serviceOf(
   service: LiveObject,
   slices: readonly LiveObject[],
@@ -54,9 +63,7 @@ function serviceOf(
   const selector = Object.entries(matchLabels)
     .map((pair) => pair.join('='))
     .join(',');
-  const pods = allPods.filter(
-    (pod) => selector !== '' && pod.metadata.namespace === namespace && isActive(pod) && selects({ matchLabels }, pod),
-  );
+  const pods = podsBehind(service, allPods);
   const declared = pods
     .flatMap((pod) => listAt(pod, 'spec', 'containers'))
     .flatMap((container) => listAt(container, 'ports'))
@@ -105,6 +112,32 @@ export async function readDnsPolicies({ list }: KubernetesSource): Promise<Parti
     return isolating.some(({ spec }) => listAt(spec, type.toLowerCase()).some(opens)) ? [] : isolating.map(nameOf);
   };
   return { dnsPolicies: [...new Set([...closing('Ingress', admitsQueries), ...closing('Egress', () => true)])] };
+}
+
+/** The DaemonSets, containers and images that enforce policies, also beside flannel. Talos' own switch adds kube-network-policies to flannel's pods. */
+const ENFORCER = /network-?polic|kube-router|calico|canal|cilium|antrea|weave-npc|kube-ovn/;
+
+/** Flux and Argo CD bring policies of their own, on which nobody has chosen to rely. */
+const GITOPS_TOOL = /^(flux|flux-system|argocd)$/;
+
+export async function readIgnoredPolicies({ list }: KubernetesSource): Promise<Partial<ObjectReadings>> {
+  const [policies, daemonSets] = await Promise.all([list('networkpolicies'), list('daemonsets')]);
+  const agents = daemonSets.flatMap((daemonSet) => [
+    daemonSet.metadata.name,
+    ...listAt(daemonSet, 'spec', 'template', 'spec', 'containers').flatMap((one) => [
+      textAt(one, 'name') ?? '',
+      textAt(one, 'image') ?? '',
+    ]),
+  ]);
+  if (!agents.some((name) => name.startsWith('kube-flannel')) || agents.some((name) => ENFORCER.test(name))) return {};
+
+  const ignoredPolicies = policies
+    .filter(
+      ({ metadata }) => !GITOPS_TOOL.test(metadata.labels?.['app.kubernetes.io/part-of'] ?? metadata.namespace ?? ''),
+    )
+    .map(nameOf);
+
+  return ignoredPolicies.length === 0 ? {} : { ignoredPolicies };
 }
 
 function admitsQueries(rule: unknown): boolean {

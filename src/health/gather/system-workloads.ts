@@ -98,7 +98,7 @@ export function serviceIn(holder: unknown): string | undefined {
   return name && `${textAt(holder, 'service', 'namespace')}/${name}`;
 }
 
-function toUnavailableApi(api: LiveObject): UnavailableApi | undefined {
+export function toUnavailableApi(api: LiveObject): UnavailableApi | undefined {
   const [condition, service] = [conditionOf(api, 'Available'), serviceIn(api['spec'])];
   if (service === undefined || textAt(condition, 'status') !== 'False') return undefined;
   const [reason = '', message = ''] = [textAt(condition, 'reason'), textAt(condition, 'message')];

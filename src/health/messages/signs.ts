@@ -15,7 +15,8 @@ export interface Sign {
 export const COMPUTER: RegExp =
   /(^|[\s"'])(\/(home|Users|var\/folders)\/|~\/|[A-Z]:\\)|^-?(bash|zsh|fish|docker|podman):|connectex|Error response from daemon|\/var\/lib\/docker/;
 
-const NODE = /\[talos\]|controller-runtime|kubelet|containerd|machined|pull (and unpack )?image|time query/i;
+const NODE =
+  /\[talos\]|controller-runtime|kubelet|containerd|machined|pull (and unpack )?image|time query|serving dns request/i;
 const ETCD = /etcd|raft|mvcc/i;
 const TALOS_CLIENT = /rpc error|talosctl|:50000\b|server preface|authentication handshake/i;
 const OTHER_TLS_CLIENT = /\[talos\]|etcd-|:23(79|80)\b|:50001\b|rejected connection|https:\/\/|addrConn|\bCSR\b/i;

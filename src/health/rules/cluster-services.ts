@@ -15,6 +15,7 @@ import { serviceWithoutEndpoints } from './objects/service-without-endpoints.ts'
 import { apiAdvertisedWrongly } from './objects/api-advertised-wrongly.ts';
 import { podDnsMismatch } from './objects/pod-dns-mismatch.ts';
 import { dnsPolicyBlocks } from './objects/dns-policy-blocks.ts';
+import { networkPoliciesIgnored } from './objects/network-policies-ignored.ts';
 import { corefileInvalid } from './objects/corefile-invalid.ts';
 import { systemPodErrors } from './objects/system-pod-errors.ts';
 import { agentSkipsNodes } from './objects/agent-skips-nodes.ts';
@@ -72,6 +73,7 @@ export const CLUSTER_SERVICE_RULES: readonly Rule[] = [
   apiAdvertisedWrongly,
   podDnsMismatch,
   dnsPolicyBlocks,
+  networkPoliciesIgnored,
   corefileInvalid,
   systemPodErrors,
   systemPodUnauthorized,

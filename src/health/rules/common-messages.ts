@@ -14,6 +14,8 @@ import { etcdClocksDiffer } from './etcd/etcd-clocks-differ.ts';
 import { taintRefused } from './kubernetes/taint-refused.ts';
 import { hostPathReadOnly } from './kubernetes/host-path-read-only.ts';
 import { flannelNotStarted } from './kubernetes/flannel-not-started.ts';
+import { metricsUnavailable } from './kubernetes/metrics-unavailable.ts';
+import { proxyBetweenNodes } from './network/proxy-between-nodes.ts';
 import { claimUnbound } from './storage/claim-unbound.ts';
 import { gitLoginRefused } from './delivery/git-login-refused.ts';
 import { gitHostKey } from './delivery/git-host-key.ts';
@@ -49,6 +51,8 @@ export const COMMON_MESSAGE_RULES: readonly Rule[] = [
   taintRefused,
   hostPathReadOnly,
   flannelNotStarted,
+  metricsUnavailable,
+  proxyBetweenNodes,
   claimUnbound,
   gitLoginRefused,
   gitHostKey,

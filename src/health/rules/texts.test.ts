@@ -94,6 +94,31 @@ const MESSAGES: Readonly<Record<string, readonly (readonly [rule: string, messag
     ['kubelet-bad-setting', 'cannot set feature gate A to false, feature is locked to true'],
     ['control-plane-bad-argument', 'cannot set feature gate A to false, feature is locked to true'],
   ],
+  "Go's net.OpError, at the ports of Talos and Kubernetes": [
+    'connect: connection refused',
+    'connect: no route to host',
+    'connect: network is unreachable',
+    'connect: host is down',
+    'i/o timeout',
+  ].flatMap((reason) => [
+    ['node-down', `transport: Error while dialing: dial tcp 192.168.7.2:50000: ${reason}`] as const,
+    ['api-server-down', `Unable to connect to the server: dial tcp [fd00::2]:6443: ${reason}`] as const,
+  ]),
+  'public reports, in excerpts: siderolabs/talos 8302, 8932, 10990 and 11624': [
+    [
+      'api-server-down',
+      'The connection to the server k8s.test:6443 was refused - did you specify the right host or port?',
+    ],
+    ['address-overlap', 'service[etcd](Waiting): Waiting for etcd spec'],
+    ['dns-fails', 'error serving dns request {"error": "read udp 192.168.7.2:4711->1.1.1.1:53: i/o timeout"}'],
+    ['proxy-between-nodes', 'failed to sign API server CSR: Error while dialing: failed to do connect handshake'],
+    ['metrics-unavailable', 'error: Metrics API not available'],
+    ['metrics-unavailable', '"Failed to scrape node" err="x509: certificate signed by unknown authority"'],
+    [
+      'metrics-unavailable',
+      'Get "https://192.168.7.2:10250/metrics/resource": x509: cannot validate certificate for 192.168.7.2 because it doesn\'t contain any IP SANs',
+    ],
+  ],
   'CoreDNS: plugin/reload, and its parser': [
     ['corefile-invalid', 'Corefile changed but reload failed: a'],
     ['corefile-invalid', 'Corefile parse failed: a'],

@@ -61,13 +61,16 @@ const TALOS_ACCOUNTS: Tree = {
   },
 };
 
-function flannelObjects({ podCidrs }: ConfigFacts, version: string): readonly Tree[] {
+const POLICY_ENFORCER = { name: 'kube-network-policies', image: 'registry.k8s.io/networking/kube-network-policies' };
+
+function flannelObjects({ podCidrs, hasFlannelPolicies }: ConfigFacts, version: string): readonly Tree[] {
   const network = JSON.stringify({ Network: podCidrs[0], Backend: { Type: 'vxlan', Port: 4789 } });
   return [
     configMap('kube-flannel-cfg', { 'net-conf.json': network }),
     daemonSet('kube-flannel', 'flannel', {
       image: `ghcr.io/siderolabs/flannel:${version}`,
       volumes: [{ name: 'cni', hostPath: { path: '/etc/cni/net.d' } }],
+      sidecars: hasFlannelPolicies === true ? [POLICY_ENFORCER] : [],
     }),
   ];
 }
@@ -104,12 +107,13 @@ function coreDnsObjects({ dnsDomain }: ConfigFacts, version: string): readonly T
 }
 
 interface DaemonSetOptions {
+  readonly sidecars?: readonly Tree[];
   readonly image: string;
   readonly command?: readonly string[];
   readonly volumes?: readonly Tree[];
 }
 
-function daemonSet(name: string, app: string, { image, command, volumes }: DaemonSetOptions): Tree {
+function daemonSet(name: string, app: string, { image, command, volumes, sidecars = [] }: DaemonSetOptions): Tree {
   const labels = { 'k8s-app': app, tier: 'node' };
   const container = { name, image, ...(command === undefined ? {} : { command }) };
   return {
@@ -120,7 +124,11 @@ function daemonSet(name: string, app: string, { image, command, volumes }: Daemo
       selector: { matchLabels: labels },
       template: {
         metadata: { labels },
-        spec: { hostNetwork: true, containers: [container], ...(volumes === undefined ? {} : { volumes }) },
+        spec: {
+          hostNetwork: true,
+          containers: [container, ...sidecars],
+          ...(volumes === undefined ? {} : { volumes }),
+        },
       },
     },
   };

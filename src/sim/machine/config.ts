@@ -74,6 +74,8 @@ export interface ConfigFacts extends DesiredComponents {
   readonly network: DesiredNetwork;
   readonly images: ComponentImages;
   readonly cni: 'flannel' | 'none' | 'custom';
+  /** Present if flannel is to enforce NetworkPolicies. */
+  readonly hasFlannelPolicies?: true;
   readonly hasProxy: boolean;
   /** The kube-proxy arguments from the config. */
   readonly proxyArgs: Readonly<Record<string, string>>;
@@ -208,6 +210,7 @@ type KubernetesFacts = Pick<
   ConfigFacts,
   | 'images'
   | 'cni'
+  | 'hasFlannelPolicies'
   | 'hasProxy'
   | 'proxyArgs'
   | 'hasCoreDns'
@@ -219,6 +222,12 @@ type KubernetesFacts = Pick<
   | 'taints'
   | 'schedulesOnControlPlane'
 >;
+
+function flannelFacts(legacy: Tree | undefined, document: Tree | undefined): Pick<ConfigFacts, 'hasFlannelPolicies'> {
+  const flannel = document ?? at(legacy, 'cluster', 'network', 'cni', 'flannel');
+
+  return flagAt(flannel, 'kubeNetworkPoliciesEnabled') === true ? { hasFlannelPolicies: true } : {};
+}
 
 function proxyFacts(legacy: Tree | undefined, document: Tree | undefined): Pick<ConfigFacts, 'hasProxy' | 'proxyArgs'> {
   return {
@@ -273,6 +282,7 @@ function kubernetesFacts(
       ...optional('etcd', textAt(legacy, 'cluster', 'etcd', 'image') ?? textAt(kind('EtcdMemberConfig'), 'image')),
     },
     cni: cniOf(legacy, kind, hasOldNetwork),
+    ...flannelFacts(legacy, kind('KubeFlannelCNIConfig')),
     ...proxyFacts(legacy, kind('KubeProxyConfig')),
     hasCoreDns:
       flagAt(legacy, 'cluster', 'coreDNS', 'disabled') !== true &&

@@ -2,6 +2,7 @@ import type { Rule } from '../../rule.ts';
 import { combineFinders, namesOf, onCluster, onNodes, controlPlaneEvidence } from '../../search.ts';
 import { conditional, inspect, cure } from '../../remedy.ts';
 import { quotesTimeout } from '../../../base/system.ts';
+import { failedDials } from '../../messages/failed-dials.ts';
 import { API_SERVER } from '../settings.ts';
 import { hasStuckKubelet } from '../../../observe/facts/not-in-effect.ts';
 
@@ -35,6 +36,7 @@ export const apiServerDown: Rule = {
     conditional('ichor reboot NODE'),
     '.',
   ],
+  texts: { other: ['The connection to the server …:6443 was refused', ...failedDials(6443)] },
   find: combineFinders(
     onNodes(
       ({ facts }) =>

@@ -3,6 +3,7 @@ import type { Evidence, NodeEvidence } from '../../evidence.ts';
 import { isMajorityAway, lostQuorum } from '../../lost-quorum.ts';
 import type { Rule } from '../../rule.ts';
 import { controlPlaneEvidence, onAnyNode } from '../../search.ts';
+import { failedDials } from '../../messages/failed-dials.ts';
 import { asUnreachable } from '../unreachable.ts';
 import { conditional, inspect, type Remedy } from '../../remedy.ts';
 
@@ -48,6 +49,7 @@ export const nodeDown: Rule = {
   why: 'Nothing answers at its address: the machine is off, has no link, hangs before Talos starts, has booted its USB drive or ISO again, has another address, or a firewall blocks TCP port 50000.',
   settings: [],
   remedy: USUAL,
+  texts: { other: failedDials(50_000) },
   find: onAnyNode((node, evidence) => {
     const { reached } = node;
     return (

@@ -12,6 +12,6 @@ export const addressOverlap: Rule = {
   settings: ifQuoted(...linkSettings('addresses')),
   remedy:
     'Give the node an address outside both ranges. Or change `network.pods` and `network.services`, for which a running cluster must be rebuilt.',
-  texts: { talos: ['CIDR addresses overlap'] },
+  texts: { talos: ['CIDR addresses overlap'], other: ['Waiting for etcd spec'] },
   find: inDiagnostics('address-overlap'),
 };

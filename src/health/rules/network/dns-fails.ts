@@ -23,7 +23,10 @@ export const dnsFails: Rule = {
     conditional('ichor apply'),
     '.',
   ],
-  texts: { talos: ['lookup … server misbehaving', 'lookup … i/o timeout'] },
+  texts: {
+    talos: ['lookup … server misbehaving', 'lookup … i/o timeout'],
+    other: ['error serving dns request … i/o timeout'],
+  },
   find: onNodes(
     ({ dnsError, resolvers }) =>
       Boolean(dnsError) && {

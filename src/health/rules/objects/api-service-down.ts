@@ -1,6 +1,8 @@
 import { condenseMessage } from '../../../observe/symptoms/problem.ts';
 import { isControlPlaneSettled, nodesBehind, serviceNamed, STARTING_MS } from '../../object-facts.ts';
-import type { Rule } from '../../rule.ts';
+import type { Evidence } from '../../evidence.ts';
+import { matcherOf, type Rule } from '../../rule.ts';
+import { INSTALL_METRICS_SERVER, metricsUnavailable } from '../kubernetes/metrics-unavailable.ts';
 import { conditional, type Remedy } from '../../remedy.ts';
 
 export const apiServiceDown: Rule = {
@@ -19,16 +21,36 @@ export const apiServiceDown: Rule = {
         reason.startsWith('Service') ||
         evidence.at - since > STARTING_MS ||
         (serviceNamed(evidence, service)?.isStarting === false && isControlPlaneSettled(evidence));
+      const error = lastErrorBehind(evidence, service);
+      const distrustsKubelets = error !== undefined && matcherOf(metricsUnavailable)(error.text);
+
       return isLasting
         ? {
-            remedy: remedyFor(name),
+            remedy: distrustsKubelets ? INSTALL_METRICS_SERVER : remedyFor(name),
             culprits: [`APIService ${name}`],
             involves: nodesBehind(evidence, service),
-            evidence: [`${name}: ${condenseMessage(message)} (${reason})`],
+            evidence: [
+              `${name}: ${condenseMessage(message)} (${reason})`,
+              ...(error === undefined ? [] : [`pod ${error.pod}: ${condenseMessage(error.text)}`]),
+            ],
           }
         : [];
     }),
 };
+
+/** A report of an earlier version has only the errors of system pods, which are usually named after their Service. */
+function lastErrorBehind(
+  { kubernetes }: Evidence,
+  service: string,
+): { readonly pod: string; readonly text: string } | undefined {
+  const named = kubernetes?.podErrors?.find(({ pod }) => pod.startsWith(`${service}-`));
+  const text = named?.lines.at(-1)?.text;
+
+  return (
+    kubernetes?.apiErrors?.find((error) => error.service === service) ??
+    (named === undefined || text === undefined ? undefined : { pod: named.pod, text })
+  );
+}
 
 function remedyFor(name: string): Remedy {
   return [
