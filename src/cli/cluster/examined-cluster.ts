@@ -1,8 +1,12 @@
 /** Opens the cluster for `status` and `doctor`: from its file, or with a talosconfig alone. */
+import { existsSync } from 'node:fs';
+import { resolve } from 'node:path';
 import type { RunningCluster } from '../../app/diagnosis/running-cluster.ts';
 import { openBundle } from '../../app/credentials/secrets.ts';
 import { IchorError } from '../../base/errors.ts';
+import { shellWord } from '../../base/shell-word.ts';
 import { Silences } from '../../observe/discovery/silences.ts';
+import { talosconfigPath } from '../../secrets/talosconfig.ts';
 import { requireCluster } from '../cluster-file.ts';
 import type { IchorContext } from '../context.ts';
 import type { FileFlags, TalosconfigFlags, WorldFlags } from '../flags.ts';
@@ -27,7 +31,9 @@ export async function openExaminedCluster(
       throw new IchorError('invalid-input', `${choice[0]} has no effect without --talosconfig`, {
         hint: 'Add --talosconfig FILE.',
       });
-    const cluster = await requireCluster(context, flags.file).catch(nameTalosconfig);
+    const cluster = await requireCluster(context, flags.file).catch((reason: unknown) =>
+      nameTalosconfig(context, reason),
+    );
     const environment = openEnvironment(context, flags);
     return {
       context,
@@ -56,9 +62,25 @@ export async function openExaminedCluster(
   return { context: own, ...(await openRunningCluster(own, { ...request, environment: openEnvironment(own, flags) })) };
 }
 
-function nameTalosconfig(reason: unknown): never {
+function nameTalosconfig(context: IchorContext, reason: unknown): never {
   if (!(reason instanceof IchorError) || !reason.message.startsWith('there is no cluster file')) throw reason;
-  throw new IchorError(reason.code, reason.message, {
-    hint: `To look at a running cluster without one, add --talosconfig FILE. ${reason.hint}`,
-  });
+
+  const path = defaultTalosconfig(context);
+  const way =
+    path === undefined
+      ? 'To look at a running cluster without one, add --talosconfig FILE.'
+      : `Add --talosconfig ${shellWord(path)} to look at the cluster that talosctl uses.`;
+  throw new IchorError(reason.code, reason.message, { hint: `${way} ${reason.hint}` });
+}
+
+/** The file that talosctl would take, if it exists. It is only named, since it may belong to another cluster than the user means. */
+function defaultTalosconfig({ cwd, env }: IchorContext): string | undefined {
+  try {
+    const path = talosconfigPath(env);
+    return existsSync(resolve(cwd, path)) ? path : undefined;
+  } catch (reason) {
+    // Without a home directory, there is no default.
+    if (reason instanceof IchorError) return undefined;
+    throw reason;
+  }
 }

@@ -1,7 +1,7 @@
 /** Configs, patches and client configs from bundles and flags alone. */
-import { readFileSync, writeFileSync } from 'node:fs';
-import { afterAll, describe, expect, it } from 'vitest';
-import { CommandFolder, GENERATE_QUICKLY } from '../../../test/support/cli-in-process.ts';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
+import { CommandFolder, GENERATE_QUICKLY, runInProcess } from '../../../test/support/cli-in-process.ts';
 import { homeCluster } from '../../../test/support/home-cluster.ts';
 import { parseBundle } from '../../secrets/bundle.ts';
 
@@ -133,4 +133,20 @@ describe('the commands without a cluster file', () => {
     expect(ours?.code).toBe(0);
     expect(theirs?.stdout).toBe(ours?.stdout);
   });
+});
+
+it.each(['doctor', 'status'])('`%s` names the talosconfig that talosctl would use, if it exists', async (command) => {
+  const folder = new CommandFolder();
+  onTestFinished(() => folder.remove());
+  const hint = async (env = {}): Promise<string> => (await folder.run([command], env)).stderr;
+
+  expect(await hint()).toContain('--talosconfig FILE');
+  expect((await runInProcess([command], folder.path())).stderr).toContain('--talosconfig FILE');
+
+  mkdirSync(folder.path('.talos'));
+  for (const name of ['.talos/config', 'lab']) writeFileSync(folder.path(name), 'context: lab\n');
+
+  expect(await hint()).toContain(`--talosconfig ${folder.path('.talos/config')} `);
+  expect(await hint({ TALOSCONFIG: 'lab' })).toContain('--talosconfig lab ');
+  expect(await hint({ TALOSCONFIG: 'gone' })).toContain('--talosconfig FILE');
 });
