@@ -48,6 +48,3 @@ export const XFS_MIN_BYTES = 300n * MIB;
 /** The space for the GPT at both ends of the disk, rounded up to the 1 MiB partition alignment. */
 export const GPT_HEAD_BYTES = MIB;
 export const GPT_TAIL_BYTES = MIB;
-
-/** The memory that Talos' preflight check requires, minus its tolerance of 150 MiB. */
-export const MEMORY_MIN_BYTES = { controlplane: 1698n * MIB, worker: 874n * MIB } as const;

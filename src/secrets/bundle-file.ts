@@ -5,7 +5,7 @@ import type { Random } from '../base/system.ts';
 import type { Finding } from '../spec/finding.ts';
 import { decodeText } from '../base/text-file.ts';
 import type { SecretsBundle } from '../talos/secrets-bundle.ts';
-import { decryptAge } from './age.ts';
+import { decryptAge, generateIdentity } from './age.ts';
 import { missingKeyHint, type Identities } from './identities.ts';
 import { checkBundle } from './bundle-check.ts';
 import { beginBundle, parseBundle, renderBundle, type PendingBundle } from './bundle.ts';
@@ -187,6 +187,20 @@ export async function draftBundle(options: CreateBundleOptions): Promise<BundleD
       return { bundle: draft.whole, path, origin: 'created', isEncrypted: encryption !== undefined, warnings };
     },
   };
+}
+
+/** Throws if `createBundle` would refuse the recipients or the rule. It encrypts `sample` in memory, and asks no key service or token. */
+export async function checkProtection(
+  sample: SecretsBundle,
+  options: Omit<CreateBundleOptions, 'content'>,
+): Promise<void> {
+  const { path, now, random, identities } = options;
+  const encryption = await encryptionFor(path, options.protection);
+  if (encryption === undefined) return;
+
+  const isPlainAge = encryption.allKeys === undefined && !(await needsSops(encryption));
+  const trial = isPlainAge ? encryption : onlyFor([(await generateIdentity()).recipient], encryption);
+  requireSealed(await encryptSops(renderBundle(sample), trial, { file: path, now, random, identities }), path);
 }
 
 function bundleExistsError(path: string): IchorError {

@@ -41,6 +41,8 @@ export interface LinkDefinition {
   /** The link's kernel name, such as `eth0` or `enp1s0`. */
   readonly name: string;
   readonly mac: string;
+  /** False if the card reports no permanent address. */
+  readonly hasPermanentMac?: boolean;
   readonly driver?: string;
   readonly busPath?: string;
   readonly altNames?: readonly string[];

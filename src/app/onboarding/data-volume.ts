@@ -1,6 +1,8 @@
-/** Proposes a data volume on the install disk. After the install, making room for one erases EPHEMERAL. */
+/** Proposes a data volume on the install disk or on a second one. After the install, making room on the install disk erases EPHEMERAL. */
 import type { Fields } from '../../base/record.ts';
 import { LOCAL_PATH_VOLUME } from '../../catalog/features/local-path.ts';
+import { hasNoKnownContent } from '../../observe/facts/disks.ts';
+import { diskOptions, type DiskOption } from './install-disks.ts';
 import { schedulesOnControlPlanes, type ClusterProposal, type NodeProposal } from './proposal.ts';
 
 /** Largest first. A disk below the last row is not divided: `ichor plan` would call it too small for images and storage. */
@@ -9,11 +11,32 @@ const LAYOUTS = [
   { diskGib: 100, ephemeral: '48GiB' },
 ] as const;
 
+const VOLUME_MIN_GIB = 10;
+
 /** The size that EPHEMERAL keeps beside a data volume. Undefined if the node runs no workloads, is installed already, or lacks the room. */
-export function ephemeralSize({ role, machine, disk }: NodeProposal, proposal: ClusterProposal): string | undefined {
-  if (disk === undefined || machine.systemDisk !== undefined) return undefined;
-  if (role === 'controlplane' && !schedulesOnControlPlanes(proposal)) return undefined;
+export function ephemeralSize(node: NodeProposal, proposal: ClusterProposal): string | undefined {
+  const { disk } = node;
+  if (disk === undefined || !mayGetVolume(node, proposal)) return undefined;
   return LAYOUTS.find(({ diskGib }) => disk.disk.sizeBytes >= diskGib * 2 ** 30)?.ephemeral;
+}
+
+/** The largest internal disk beside the install disk that looks empty. It may hold a format that Talos does not know, so a person must choose it. */
+export function secondDisk(node: NodeProposal, proposal: ClusterProposal): DiskOption | undefined {
+  if (node.disk === undefined || !mayGetVolume(node, proposal)) return undefined;
+
+  return diskOptions(node.machine)
+    .filter(({ disk }) => disk.devPath !== node.disk?.disk.devPath && disk.transport !== 'usb')
+    .filter(({ disk }) => hasNoKnownContent(disk) && disk.sizeBytes > (VOLUME_MIN_GIB + 1) * 2 ** 30)
+    .toSorted((left, right) => right.disk.sizeBytes - left.disk.sizeBytes)[0];
+}
+
+/** The second disk, if the user has chosen it for the data volume. */
+export function dataDisk(node: NodeProposal, proposal: ClusterProposal): DiskOption | undefined {
+  return proposal.dataVolumes === 'second-disk' ? secondDisk(node, proposal) : undefined;
+}
+
+function mayGetVolume({ role, machine }: NodeProposal, proposal: ClusterProposal): boolean {
+  return machine.systemDisk === undefined && (role === 'worker' || schedulesOnControlPlanes(proposal));
 }
 
 /**
@@ -22,9 +45,21 @@ export function ephemeralSize({ role, machine, disk }: NodeProposal, proposal: C
  */
 export function dataVolumeFields(node: NodeProposal, proposal: ClusterProposal): Fields {
   if (!hasLocalPath(proposal)) return {};
+  const volumes = volumesOf(node, proposal);
+  return volumes === undefined ? { features: { 'local-path': false } } : { volumes };
+}
+
+function volumesOf(node: NodeProposal, proposal: ClusterProposal): Fields | undefined {
+  if ((proposal.dataVolumes ?? 'none') === 'none') return undefined;
+
+  const size = { minSize: `${VOLUME_MIN_GIB}GiB`, grow: true };
+  const second = dataDisk(node, proposal);
+  if (second !== undefined) return { [LOCAL_PATH_VOLUME]: { disk: second.selector, ...size } };
+
   const maxSize = ephemeralSize(node, proposal);
-  if (maxSize === undefined) return { features: { 'local-path': false } };
-  return { volumes: { EPHEMERAL: { maxSize }, [LOCAL_PATH_VOLUME]: { disk: 'system', minSize: '10GiB', grow: true } } };
+  return maxSize === undefined
+    ? undefined
+    : { EPHEMERAL: { maxSize }, [LOCAL_PATH_VOLUME]: { disk: 'system', ...size } };
 }
 
 /** The feature that stores claims on the data volumes. */
@@ -34,5 +69,5 @@ export function localPathLines(proposal: ClusterProposal): readonly string[] {
 }
 
 function hasLocalPath(proposal: ClusterProposal): boolean {
-  return proposal.hasDataVolumes === true && proposal.nodes.some((node) => ephemeralSize(node, proposal) !== undefined);
+  return proposal.nodes.some((node) => volumesOf(node, proposal) !== undefined);
 }

@@ -32,9 +32,17 @@ export function diskOptions(machine: Survey): readonly DiskOption[] {
     .filter(isUsable)
     .toSorted((left, right) => compareDisks(left, right))
     .flatMap((disk) => {
-      const selector = diskIdentity(disk, disks);
+      const selector = diskIdentity(disk, disks) ?? nameIfOnlyDisk(disk, disks);
       return selector === undefined ? [] : { disk, selector };
     });
+}
+
+/** Xen's disks have no serial number and no link under /dev/disk. Without a second disk to confuse it with, the name will do. */
+function nameIfOnlyDisk(disk: ObservedDisk, disks: readonly ObservedDisk[]): string | undefined {
+  const hasOther = disks.some(
+    (other) => other !== disk && other.sizeBytes > 0 && !other.readonly && !isBootMedium(other),
+  );
+  return hasOther ? undefined : disk.devPath;
 }
 
 /** Which machines with data get a proposal: none, those with one internal disk, or also those with one bootable disk. */

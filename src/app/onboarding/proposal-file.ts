@@ -122,11 +122,25 @@ export function nodeFields(
     gateway: isElsewhere ? machine.gateway : undefined,
     ...(platform !== 'container' && {
       mac: machine.link.mac,
+      links: linkEntries(machine),
       install: disk && { disk: disk.selector },
       'hardware+': hardware,
       image: imageFields(machine, hardware, talos),
     }),
   });
+}
+
+const DEFAULT_MTU = 1500;
+
+/**
+ * The entry for the machine's link, if `mac` alone would not keep it working. A static address ends the lease that may have set the MTU, and
+ * `mac` selects a card by its permanent address.
+ */
+function linkEntries({ link: { mac, mtu, hasPermanentMac } }: Survey): readonly Fields[] {
+  const hasOwnMtu = mtu > 0 && mtu !== DEFAULT_MTU;
+  if (hasPermanentMac && !hasOwnMtu) return [];
+
+  return [{ ...(hasPermanentMac ? { mac } : { selector: { hardwareAddr: 'mac' } }), ...(hasOwnMtu && { mtu }) }];
 }
 
 /** Kernel arguments that apply only to the boot medium, and must not reach the installed system. */

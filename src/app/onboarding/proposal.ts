@@ -32,9 +32,12 @@ export interface ClusterProposal {
   readonly vip: string | undefined;
   readonly cni: CniName;
   readonly nodes: readonly NodeProposal[];
-  /** Whether install disks get a data volume. Undefined until a person has been asked. */
-  readonly hasDataVolumes?: boolean | undefined;
+  /** Undefined until a person has been asked. */
+  readonly dataVolumes?: DataVolumePlace | undefined;
 }
+
+/** With `second-disk`, a node that has none uses its install disk. */
+export type DataVolumePlace = 'install-disk' | 'second-disk' | 'none';
 
 /** Settings from the command line. */
 export interface ProposalOptions {

@@ -1,19 +1,22 @@
 /** `ichor add` for a machine in maintenance mode. */
+import { resolve } from 'node:path';
 import { findMachines, isAddressInUse } from '../../app/onboarding/find-machines.ts';
 import { noDiskMessage, proposedDisk, usedDisksFor } from '../../app/onboarding/install-disks.ts';
 import { nodeComments, nodeFields } from '../../app/onboarding/proposal-file.ts';
 import { lacksDisk, proposeNode, type NodeProposal } from '../../app/onboarding/proposal.ts';
 import { IchorError } from '../../base/errors.ts';
 import { optional, type Fields } from '../../base/record.ts';
+import { readTextFile } from '../../base/text-file.ts';
 import { knownAddresses, nearRanges } from '../../observe/discovery/subnet-scan.ts';
 import type { Survey } from '../../observe/discovery/survey.ts';
 import { compareIdentity } from '../../observe/facts/identity.ts';
-import type { NewNode } from '../../spec/edit-nodes.ts';
-import { wantedIp, type Cluster } from '../../spec/model.ts';
+import { addNode, type NewNode } from '../../spec/edit-nodes.ts';
+import { loadCluster } from '../../spec/load.ts';
+import { wantedIp, type Cluster, type NodeSpec } from '../../spec/model.ts';
 import { canAsk } from '../cluster/approval.ts';
 import type { IchorContext } from '../context.ts';
 import { reviewNode } from '../onboarding/review-node.ts';
-import { DHCP_NOTE, diskNotes, keepsAddress, renderSurveys } from '../onboarding/machines.ts';
+import { DHCP_NOTE, diskNotes, keepsAddress, memoryWarnings, renderSurveys } from '../onboarding/machines.ts';
 import { terminalPrompts, type Prompts } from '../onboarding/prompts.ts';
 import { print, printJson, say } from '../output.ts';
 import { openEnvironment } from '../world.ts';
@@ -61,16 +64,33 @@ export async function nodeFromMachine(
   if (flags.disk === undefined) announceDisk(context, node);
   if (keepsAddress(node)) say(context, DHCP_NOTE);
   else if (node.address !== proposed.address) say(context, `${node.address} must lie outside your DHCP pool.`);
-  const { role, ...found } = nodeFields(node, { subnet: network.subnet, talos });
-  const fields = { ...(flags.class === undefined && { role }), ...found };
+
+  const { role, links, ...found } = nodeFields(node, { subnet: network.subnet, talos });
   // The MAC only chooses among containers: it is no identity of theirs.
   const { mac: _, ...withoutMac } = given;
   const typed = machine.platform === 'container' ? withoutMac : given;
+  const fields = { ...(flags.class === undefined && { role }), ...found, ...(!needsReview && typed) };
+
+  const resolved = await resolveNode(context, cluster, { name: node.name, fields });
+  for (const line of memoryWarnings({ ...node, role: resolved?.role ?? node.role })) say(context, line);
+  // A proposal must not replace the links that the user has written for a class.
+  const inheritsLinks = resolved !== undefined && (resolved.links.length > 0 || resolved.link !== undefined);
   return {
     name: node.name,
-    fields: needsReview ? fields : { ...fields, ...typed },
+    fields: { ...fields, ...(!inheritsLinks && optional('links', links)) },
     comments: nodeComments(node, talos),
   };
+}
+
+/** The new node with all that it inherits. Undefined if the file would not load, which the caller reports later. */
+async function resolveNode({ cwd }: IchorContext, { file }: Cluster, node: NewNode): Promise<NodeSpec | undefined> {
+  const read = (path: string): string => readTextFile(resolve(cwd, path), path);
+  const { cluster } = await loadCluster({
+    path: file,
+    readFile: (path) => (path === file ? addNode(read(path), node) : read(path)),
+  });
+
+  return cluster?.nodes.find(({ name }) => name === node.name);
 }
 
 function promptsOf(context: IchorContext): Prompts | undefined {

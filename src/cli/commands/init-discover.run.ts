@@ -11,14 +11,21 @@ import { IchorError } from '../../base/errors.ts';
 import { optional } from '../../base/record.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { wallClock } from '../../base/system.ts';
-import { createBundle } from '../../secrets/bundle-file.ts';
+import { checkProtection, createBundle } from '../../secrets/bundle-file.ts';
 import { readOptionalFile } from '../../secrets/private-file.ts';
 import { findCreationRule } from '../../secrets/sops/creation-rules.ts';
 import { canAsk } from '../cluster/approval.ts';
 import type { IchorContext } from '../context.ts';
 import { fileNotes } from '../onboarding/file-notes.ts';
 import { reviewCluster, type Interview } from '../onboarding/interview.ts';
-import { DHCP_NOTE, keepsAddress, renderProposals, renderSurveys, timeWarnings } from '../onboarding/machines.ts';
+import {
+  DHCP_NOTE,
+  keepsAddress,
+  memoryWarnings,
+  renderProposals,
+  renderSurveys,
+  timeWarnings,
+} from '../onboarding/machines.ts';
 import { fileExists, refuseWrongValues, writeNewFile } from '../onboarding/new-file.ts';
 import { terminalPrompts } from '../onboarding/prompts.ts';
 import { explainRepository, prepareRepository, repositoryJson, warnOfToken } from '../onboarding/first-repository.ts';
@@ -29,14 +36,16 @@ import { openEnvironment } from '../world.ts';
 import type { InitFlags } from './init.ts';
 import { gatewayDoubt, numberedFrom, numberingProblem } from '../../app/onboarding/addresses.ts';
 import { plainIsoUrl } from '../../app/onboarding/plain-images.ts';
+import { recommendedRelease } from '../../catalog/versions.ts';
 import { fullVersion } from '../../spec/template.ts';
-import { identitiesOf } from '../../app/credentials/secrets.ts';
+import { identitiesOf, throwawayBundle } from '../../app/credentials/secrets.ts';
 import { reportAccess } from '../../app/credentials/file-access.ts';
 
 export async function initFromMachines(context: IchorContext, flags: InitFlags, file: string): Promise<void> {
   const secrets = join(dirname(file), NEW_SECRETS_FILE);
   const subnet = requireSubnet(context, flags);
   if (!flags.print) refuseExisting(context, { file, secrets });
+  if (!flags.print) await checkSopsRule(context, resolve(context.cwd, secrets), flags);
   const prompts = flags.yes ? undefined : (context.prompts ?? terminalPrompts(context.signal));
   if (flags.repo !== undefined) refuseOccupied(context, dirname(file));
   const given = await sourceFromFlags(context, flags, prompts);
@@ -59,6 +68,7 @@ export async function initFromMachines(context: IchorContext, flags: InitFlags, 
     firstAddress: flags.firstAddress,
   });
   say(context, `${renderProposals(proposal.nodes)}\n`);
+  for (const line of memoryWarnings(...proposal.nodes)) say(context, line);
   for (const line of timeWarnings(proposal.nodes, proposal.timeservers)) say(context, line);
   for (const line of fileNotes(proposal)) say(context, line);
   const content = proposalText(proposal);
@@ -203,6 +213,19 @@ async function reviewUntilValid(
       throw reason;
     return reviewUntilValid(context, proposal, tests);
   }
+}
+
+/** Throws what `writeSecrets` would throw about `.sops.yaml`, before the user has answered any question. */
+async function checkSopsRule(context: IchorContext, path: string, { age }: InitFlags): Promise<void> {
+  if ((await findCreationRule(path, readOptionalFile)) === undefined) return;
+
+  await checkProtection(await throwawayBundle(context, recommendedRelease()), {
+    path,
+    now: wallClock.date(),
+    random: context.random,
+    identities: identitiesOf(context, undefined),
+    ...(age && { protection: { kind: 'recipients', recipients: age } }),
+  });
 }
 
 /** Encrypts the new bundle for the `--age` recipients, falling back to `.sops.yaml` and then to the user's own key. */

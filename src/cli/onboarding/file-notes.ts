@@ -1,4 +1,5 @@
 /** Says where a new cluster file differs from the machines that were found. */
+import { dataDisk } from '../../app/onboarding/data-volume.ts';
 import { optionalProfiles } from '../../app/onboarding/profiles.ts';
 import { entryFields } from '../../app/onboarding/proposal-file.ts';
 import type { ClusterProposal } from '../../app/onboarding/proposal.ts';
@@ -7,7 +8,18 @@ import { hasSeriousDefect } from '../../catalog/versions.ts';
 import { fieldLines } from '../../spec/edit-nodes.ts';
 
 export function fileNotes(proposal: ClusterProposal): readonly string[] {
-  return [...versionNotes(proposal), ...leftOutNotes(proposal)];
+  return [...dataDiskNotes(proposal), ...versionNotes(proposal), ...leftOutNotes(proposal)];
+}
+
+function dataDiskNotes(proposal: ClusterProposal): readonly string[] {
+  const disks = proposal.nodes.flatMap((node) => {
+    const path = dataDisk(node, proposal)?.disk.devPath;
+    return path === undefined ? [] : { name: node.name, path };
+  });
+
+  return [...groupBy(disks, ({ path }) => path)].map(
+    ([path, alike]) => `The data volume overwrites ${path} of ${nodeNames(alike.map(({ name }) => name))}.`,
+  );
 }
 
 function versionNotes({ nodes, talos }: ClusterProposal): readonly string[] {

@@ -11,15 +11,17 @@ import {
   subnetProblem,
   type IsInUse,
 } from '../../app/onboarding/addresses.ts';
-import { ephemeralSize } from '../../app/onboarding/data-volume.ts';
+import { ephemeralSize, secondDisk } from '../../app/onboarding/data-volume.ts';
 import {
   controlPlaneCount,
   vipCandidates,
   type ClusterProposal,
+  type DataVolumePlace,
   type NodeProposal,
 } from '../../app/onboarding/proposal.ts';
+import { decimalSize } from '../../base/byte-size.ts';
 import { IchorError } from '../../base/errors.ts';
-import { nodeNames } from '../../base/node-names.ts';
+import { groupBy, nodeNames } from '../../base/node-names.ts';
 import { missingTimeText } from '../../observe/facts/missing-time.ts';
 import { DNS_NAME } from '../../spec/ip.ts';
 import type { CniName } from '../../spec/template.ts';
@@ -139,18 +141,58 @@ async function askCni({ prompts }: Interview, { cni }: ClusterProposal): Answer 
   return { cni: await prompts.select('Pod network (CNI). It is hard to change later', options) };
 }
 
+type VolumeOption = readonly [label: string, place: DataVolumePlace];
+
+/** Enter never takes a second disk, unless the user has chosen it in an earlier round. */
 async function askDataVolumes({ prompts }: Interview, proposal: ClusterProposal): Answer {
-  const nodes = proposal.nodes.filter((node) => ephemeralSize(node, proposal) !== undefined);
-  if (nodes.length === 0) return { hasDataVolumes: undefined };
-  const sizes = [...new Set(nodes.map((node) => ephemeralSize(node, proposal)))].join(' or ');
-  const options: readonly (readonly [label: string, value: boolean])[] = [
-    [`Yes (recommended): Talos keeps ${sizes}, and the rest stores your applications' data`, true],
-    ['No: data gets another disk, or shares Talos’ partition, which a restore erases', false],
-  ];
-  const question = `Data volume on the install disk of ${nodeNames(nodes.map(({ name }) => name))}. Adding it later takes a wipe`;
-  return {
-    hasDataVolumes: await prompts.select(question, proposal.hasDataVolumes === false ? options.toReversed() : options),
-  };
+  const [onInstallDisk, onSecondDisk] = [installDiskOption(proposal), secondDiskOption(proposal)];
+  if (onInstallDisk === undefined && onSecondDisk === undefined) return { dataVolumes: undefined };
+
+  const none: VolumeOption = ['No: data gets another disk, or shares Talos’ partition, which a restore erases', 'none'];
+  const offered = onInstallDisk === undefined ? [none, onSecondDisk] : [onInstallDisk, onSecondDisk, none];
+  const isEarlierAnswer = ([, place]: VolumeOption): number => Number(place === proposal.dataVolumes);
+  const options = offered
+    .filter((option) => option !== undefined)
+    .toSorted((left, right) => isEarlierAnswer(right) - isEarlierAnswer(left));
+
+  const nodes = proposal.nodes.filter(
+    (node) => (ephemeralSize(node, proposal) ?? secondDisk(node, proposal)) !== undefined,
+  );
+  const names = nodeNames(nodes.map(({ name }) => name));
+  const question =
+    onSecondDisk === undefined
+      ? `Data volume on the install disk of ${names}. Adding it later takes a wipe`
+      : `Data volume for ${names}${onInstallDisk === undefined ? '' : '. Adding it to the install disk later takes a wipe'}`;
+  return { dataVolumes: await prompts.select(question, options) };
+}
+
+function installDiskOption(proposal: ClusterProposal): VolumeOption | undefined {
+  const sizes = [...new Set(proposal.nodes.flatMap((node) => ephemeralSize(node, proposal) ?? []))].join(' or ');
+  if (sizes === '') return undefined;
+
+  const hasChoice = proposal.nodes.some((node) => secondDisk(node, proposal) !== undefined);
+  const answer = hasChoice ? 'Yes, on the install disk' : 'Yes (recommended)';
+  return [`${answer}: Talos keeps ${sizes}, and the rest stores your applications' data`, 'install-disk'];
+}
+
+function secondDiskOption(proposal: ClusterProposal): VolumeOption | undefined {
+  const disks = proposal.nodes.flatMap((node) => {
+    const disk = secondDisk(node, proposal)?.disk;
+    return disk === undefined
+      ? []
+      : { name: node.name, text: `${disk.model || disk.devPath} (${decimalSize(disk.sizeBytes)})` };
+  });
+  if (disks.length === 0) return undefined;
+
+  const places = [...groupBy(disks, ({ text }) => text)].map(
+    ([text, alike]) => `${text} of ${nodeNames(alike.map(({ name }) => name))}`,
+  );
+  const hasOthers = proposal.nodes.some(
+    (node) => secondDisk(node, proposal) === undefined && ephemeralSize(node, proposal) !== undefined,
+  );
+  if (hasOthers) places.push('other nodes use their install disk');
+
+  return [`Yes, on a second disk, which looks empty and will be overwritten: ${places.join('; ')}`, 'second-disk'];
 }
 
 function planesAmong(nodes: readonly NodeProposal[]): readonly NodeProposal[] {

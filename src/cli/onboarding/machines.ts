@@ -8,6 +8,7 @@ import { hasNoKnownContent } from '../../observe/facts/disks.ts';
 import type { ObservedDisk } from '../../observe/facts/observation.ts';
 import { renderTable } from '../terminal/table.ts';
 import { missingTimeText } from '../../observe/facts/missing-time.ts';
+import { MEMORY_HINT, memoryShortage } from '../../catalog/memory.ts';
 import { timeHint } from '../../catalog/time.ts';
 import { groupBy } from '../../base/node-names.ts';
 
@@ -92,6 +93,16 @@ function overwriteNote(name: string, disk: ObservedDisk): string {
   const [place, content] = [`${disk.devPath} of ${name}`, contentText(disk)];
   if (content === '') return `${place} has no known content; it will be overwritten by \`ichor apply\`.`;
   return `The install erases ${content} on ${place}; \`ichor apply\` asks first.`;
+}
+
+/** Warns of machines that are too small for their roles. A container reports the memory of its host. */
+export function memoryWarnings(...nodes: readonly NodeProposal[]): readonly string[] {
+  const warnings = nodes.flatMap(({ name, role, machine }) => {
+    const shortage = machine.platform === 'container' ? undefined : memoryShortage(role, machine.usableMemoryBytes);
+    return shortage === undefined ? [] : `warning: ${name} has ${shortage}`;
+  });
+
+  return warnings.length === 0 ? [] : [...warnings, `  hint: ${MEMORY_HINT}`];
 }
 
 /** Warns of machines without time, unless the file names another way to get it. */

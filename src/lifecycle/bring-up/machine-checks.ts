@@ -1,5 +1,6 @@
 /** Turns an observation into findings for the user: machines that differ from the spec, missing disks, and facts that could not be read. */
 import { comparableVersion } from '../../catalog/builds.ts';
+import { MEMORY_HINT, memoryShortage } from '../../catalog/memory.ts';
 import { isContainer } from '../../catalog/platforms.ts';
 import { describeDrift } from '../../health/node-drift-text.ts';
 import { describeChoices } from '../../images/disks/identity.ts';
@@ -59,6 +60,7 @@ export function observationFindings(
           ...identityFindings(node, observed),
           ...containerFindings(node, observed),
           ...diskFindings(cluster, { node, observed, config: rendered.get(node.name)?.config ?? '' }),
+          ...memoryFindings(node, observed),
           ...installerFindings(node, observed, rendered.get(node.name)?.config ?? ''),
           ...linkFindings(cluster, node, observed),
           ...absentCardFindings(node, observed),
@@ -120,6 +122,17 @@ function containerFindings(node: NodeSpec, observed: NodeObservation): readonly 
       message: `${node.name} runs Talos ${runs}, the file says ${node.talos}, and Talos cannot upgrade a container`,
       hint: `Recreate the container from ghcr.io/siderolabs/talos:${node.talos} with the same volumes, one node at a time, and run this again. Or set \`talos: ${runs}\`.`,
     }),
+  ];
+}
+
+function memoryFindings(node: NodeSpec, { facts }: NodeObservation): readonly Finding[] {
+  const shortage = memoryShortage(node.role, facts.memoryBytes && valueOf(facts.memoryBytes));
+  // Ichor gives a VM that it manages the memory of the file, which `vm-memory` judges.
+  const isSizedByFile = node.proxmox?.api !== undefined && node.proxmox.memoryBytes !== undefined;
+  if (shortage === undefined || isSizedByFile) return [];
+
+  return [
+    findingAboutNode(node, { ...byRule('memory-small'), message: `${node.name} has ${shortage}`, hint: MEMORY_HINT }),
   ];
 }
 

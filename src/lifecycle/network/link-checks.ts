@@ -6,12 +6,14 @@ import { isContainer } from '../../catalog/platforms.ts';
 import type { ObservedLink } from '../../observe/facts/observation.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import { configOf } from '../../render/configured.ts';
+import { linkExpression } from '../../render/network/selector.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { primaryLink } from '../../spec/lint/node-network.ts';
 import { PRIMARY_LINK_DELETED_HINT } from '../../spec/lint/overridden-network.ts';
 import { linkNamingOf } from '../../spec/link-naming.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import { PRIMARY_ALIAS } from '../../spec/network/wanted-links.ts';
+import { textAt } from '../../talos/effective/accessors.ts';
 import { describeSelector, type EffectiveLink } from '../../talos/effective/links.ts';
 import { matchesGlob } from '../../images/disks/expression.ts';
 import { isAliasMissing } from './missing-alias.ts';
@@ -52,6 +54,7 @@ export function checkLinks(
   return [
     ...findings,
     ...missingAliases(cluster, node, physical),
+    ...missingPermanentMacs(cluster, node, physical),
     ...missingPorts(cluster, node, links, physical),
     ...missingNamedPorts(cluster, node, links, observed),
   ];
@@ -79,6 +82,28 @@ function missingAliases(cluster: Cluster, node: NodeSpec, physical: readonly Obs
       hint: `No card would get the alias ${name}. Correct its selector, or use another link.`,
     };
   });
+}
+
+/** From Talos 1.12 on, `mac` is rendered as an alias for the permanent address, which such a card never gets. */
+function missingPermanentMacs(
+  cluster: Cluster,
+  node: NodeSpec,
+  physical: readonly ObservedLink[],
+): readonly LinkFinding[] {
+  const isSelected = (mac: string): boolean =>
+    (configOf(cluster, node)?.documents?.() ?? []).some(
+      (one) =>
+        one['kind'] === 'LinkAliasConfig' && textAt(one, 'selector', 'match') === linkExpression({ kind: 'mac', mac }),
+    );
+
+  return physical
+    .filter(({ mac, lacksPermanentMac }) => lacksPermanentMac === true && isSelected(mac))
+    .map(({ name, mac }) => ({
+      severity: 'error',
+      rule: 'link-missing',
+      message: `${node.name}: the config selects ${name} by its permanent MAC address, and that card has none`,
+      hint: `Select it by its current address: \`links: [{ selector: { hardwareAddr: "${mac}" } }]\`.`,
+    }));
 }
 
 /** Talos builds a bond or bridge from the ports that it finds, and silently ignores missing ones. A shared patch may list every machine's. */

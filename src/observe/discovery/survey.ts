@@ -6,7 +6,7 @@ import { isInside, networkOf, parseCidr } from '../../spec/ip.ts';
 import { isTalosError } from '../../talos-api/errors.ts';
 import type { CallOptions, TalosNodeSession } from '../../talos-api/port.ts';
 import { readBootedImage } from '../../talos-api/resources/extensions.ts';
-import { count, defineKind, readAll, readOne, text } from '../../talos-api/resources/kind.ts';
+import { defineKind, readAll, readOne, text } from '../../talos-api/resources/kind.ts';
 import { pciDeviceKind, processorModelKind } from '../../talos-api/resources/hardware.ts';
 import { linkKind, type Link } from '../../talos-api/resources/links.ts';
 import { kernelCmdlineKind } from '../../talos-api/resources/machine.ts';
@@ -18,6 +18,7 @@ import { readFittingHardware } from '../facts/hardware.ts';
 import { readIdentity } from '../facts/identity.ts';
 import { readTalosVersion } from '../facts/machine.ts';
 import type { MachineIdentity, MissingTime, ObservedDisk } from '../facts/observation.ts';
+import { readMemorySizes } from '../facts/memory.ts';
 import { readMissingTime } from '../facts/missing-time.ts';
 
 export interface Survey {
@@ -32,11 +33,16 @@ export interface Survey {
   /** Absent on a machine without SMBIOS. */
   readonly processor?: { readonly model: string; readonly cores: number };
   readonly memoryBytes?: number;
+  /** What the firmware and the kernel leave of `memoryBytes`. */
+  readonly usableMemoryBytes?: number;
   readonly disks: readonly ObservedDisk[];
   /** The device that Talos is installed on already. */
   readonly systemDisk?: string;
   /** The link that has the address. */
-  readonly link: Pick<Link, 'name' | 'kind' | 'speedMbit'> & { readonly mac: string };
+  readonly link: Pick<Link, 'name' | 'kind' | 'speedMbit' | 'mtu'> & {
+    readonly mac: string;
+    readonly hasPermanentMac: boolean;
+  };
   readonly gateway?: string;
   readonly nameservers: readonly string[];
   readonly timeservers: readonly string[];
@@ -54,13 +60,6 @@ const platformKind = defineKind({
   id: 'platformmetadata',
   schema: z.object({ platform: text }),
   map: ({ platform }) => platform,
-});
-
-const memoryModuleKind = defineKind({
-  namespace: 'hardware',
-  type: 'MemoryModules.hardware.talos.dev',
-  schema: z.object({ sizeMiB: count }),
-  map: ({ sizeMiB }) => sizeMiB * 2 ** 20,
 });
 
 export async function surveyMachine(session: TalosNodeSession, address: string, options: CallOptions): Promise<Survey> {
@@ -125,10 +124,17 @@ async function surveyNetwork(session: TalosNodeSession, ip: string, options: Cal
     throw new IchorError('failed', 'the machine does not have this address itself, so a router forwards the port');
   const subnet = networkOf(cidr);
   const route = routes.find(({ destination, gateway }) => destination === '' && isInside(gateway, subnet));
-  const { name, kind, speedMbit } = link;
+  const { name, kind, speedMbit, mtu, permanentAddress, hardwareAddress } = link;
   return {
     subnet,
-    link: { name, kind, speedMbit, mac: link.permanentAddress || link.hardwareAddress },
+    link: {
+      name,
+      kind,
+      speedMbit,
+      mtu,
+      mac: permanentAddress || hardwareAddress,
+      hasPermanentMac: permanentAddress !== '',
+    },
     ...optional('gateway', route?.gateway),
     nameservers,
     timeservers,
@@ -139,10 +145,9 @@ async function surveyNetwork(session: TalosNodeSession, ip: string, options: Cal
 const AGENT_DEVICES = ['1af4:1003', '1af4:1043'];
 
 async function surveyHardware(session: TalosNodeSession, options: CallOptions) {
-  const [sockets, modules, memory, devices, fitting] = await Promise.all([
+  const [sockets, memory, devices, fitting] = await Promise.all([
     readAll(session, processorModelKind, options),
-    readAll(session, memoryModuleKind, options),
-    ifServed(session.memory(options)),
+    readMemorySizes(session, options),
     readAll(session, pciDeviceKind, options),
     readFittingHardware(session, options),
   ]);
@@ -152,7 +157,7 @@ async function surveyHardware(session: TalosNodeSession, options: CallOptions) {
   const hasAgent = devices.some(({ vendorId, productId }) => AGENT_DEVICES.includes(`${vendorId}:${productId}`));
   return {
     ...(first && { processor: { model: first.model, cores: sum(sockets.map(({ cores }) => cores)) } }),
-    ...optional('memoryBytes', sum(modules) || memory?.totalBytes),
+    ...(memory && { memoryBytes: memory.installedBytes, usableMemoryBytes: memory.usableBytes }),
     hardware: fitting.filter((name) => name !== 'qemu' || hasAgent),
   };
 }

@@ -22,6 +22,7 @@ export async function readLinks(session: TalosNodeSession, options: CallOptions)
       up: link.operationalState === 'up',
       ...(link.altNames.length > 0 && { altNames: link.altNames }),
       ...nonEmptyField('permanentMac', link.permanentAddress === link.hardwareAddress ? '' : link.permanentAddress),
+      ...(link.kind === '' && link.permanentAddress === '' && { lacksPermanentMac: true as const }),
     }));
 }
 

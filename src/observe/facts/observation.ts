@@ -158,6 +158,8 @@ export interface FactValues {
   readonly bootEntries: BootEntries;
   /** Null if the machine has time. Read only in maintenance mode. */
   readonly missingTime: MissingTime | null;
+  /** The memory that Talos can use. Read only in maintenance mode. */
+  readonly memoryBytes: number;
   /** Read only if the cluster file names hardware that needs such a device. */
   readonly pciDevices: readonly PciDevice[];
   readonly schematic: string;
@@ -248,16 +250,16 @@ export interface HeldSecret {
 
 export type FactName = keyof FactValues;
 
-/** Observations from Ichor 0.3 and earlier lack `bootEntries` and `missingTime`, and those from 0.4 lack `secureBoot` and `pciDevices`. */
+/**
+ * Observations from Ichor 0.3 and earlier lack `bootEntries` and `missingTime`, those from 0.4 lack `secureBoot` and `pciDevices`, and those
+ * from 0.7 lack `memoryBytes`.
+ */
+type LaterFactName = 'bootEntries' | 'missingTime' | 'secureBoot' | 'pciDevices' | 'memoryBytes';
+
 export type NodeFacts = {
-  readonly [Name in Exclude<FactName, 'bootEntries' | 'missingTime' | 'secureBoot' | 'pciDevices'>]: Fact<
-    FactValues[Name]
-  >;
+  readonly [Name in Exclude<FactName, LaterFactName>]: Fact<FactValues[Name]>;
 } & {
-  readonly bootEntries?: Fact<BootEntries>;
-  readonly secureBoot?: Fact<boolean>;
-  readonly missingTime?: Fact<MissingTime | null>;
-  readonly pciDevices?: Fact<readonly PciDevice[]>;
+  readonly [Name in LaterFactName]?: Fact<FactValues[Name]>;
 };
 
 /** The settings with which a machine has got no time since its boot. */
@@ -395,6 +397,8 @@ export interface ObservedLink {
   readonly mac: string;
   /** The factory MAC, if it differs from the current one, as in a bond. */
   readonly permanentMac?: string;
+  /** The card reports no factory MAC, so only its current one can select it. */
+  readonly lacksPermanentMac?: true;
   /** Other names by which a config can select the link: `enp0s18`, or `enx` plus the MAC. */
   readonly altNames?: readonly string[];
   readonly physical: boolean;

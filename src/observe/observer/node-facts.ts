@@ -41,6 +41,7 @@ import { bundleMatchFact } from '../facts/bundle-match.ts';
 import { unbootedImageFact } from '../facts/installed-image.ts';
 import { ineffectiveFact } from '../facts/ineffective.ts';
 import { bootEntriesFact } from '../facts/boot-entries.ts';
+import { memoryFact } from '../facts/memory.ts';
 import { missingTimeFact } from '../facts/missing-time.ts';
 import { secureBootFact } from '../facts/secure-boot.ts';
 import { pciDeviceKind } from '../../talos-api/resources/hardware.ts';
@@ -144,6 +145,7 @@ const READERS: { readonly [Name in FactName]: Reader<Name> } = {
   ...unbootedImageFact,
   ...bootEntriesFact,
   ...missingTimeFact,
+  ...memoryFact,
   ...metaNetworkFact,
   ...bootIdFact,
   ...configKindsFact,

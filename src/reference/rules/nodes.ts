@@ -105,6 +105,12 @@ export const NODE_RULES = {
     'Use a key in your own domain, or set the label with kubectl.',
     { breaks: ['install', 'config'] },
   ],
+  'memory-small': [
+    'warning',
+    'A machine in maintenance mode has less memory than Talos needs for its role.',
+    'Give a control plane at least 2 GiB, and a worker at least 1 GiB.',
+    'in-plan',
+  ],
   'missing-role': ['error', 'A node has no role.', 'Set `role` on the node or its class.'],
   'no-control-plane': ['error', 'No node is a control plane.', 'Set `role: controlplane` on one or three nodes.'],
   'no-identity': [

@@ -10,7 +10,7 @@ export function linkFields(card: LinkDefinition): SelectorFields {
     'link.name': card.name,
     'link.alt_names': namesOfCard(card).slice(1),
     'link.hardware_addr': card.mac.toLowerCase(),
-    'link.permanent_addr': card.mac.toLowerCase(),
+    'link.permanent_addr': card.hasPermanentMac === false ? '' : card.mac.toLowerCase(),
     'link.driver': card.driver ?? 'virtio_net',
     'link.bus_path': card.busPath ?? '',
     'link.pciid': card.pciId ?? '',

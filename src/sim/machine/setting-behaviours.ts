@@ -15,6 +15,12 @@ export const SETTING_BEHAVIOURS = [
       'siderolabs/talos v1.14.1 controllers: network/link_spec.go, network/etcfile.go, runtime/kernel_module_spec.go, runtime/kernel_param_spec.go',
   },
   {
+    name: 'no-permanent-mac',
+    what: 'A card without a permanent address has an empty `permanentAddr`, so a selector for that address does not match it.',
+    mark: 'read in source',
+    source: 'siderolabs/talos v1.14.1 controllers/network/link_status.go',
+  },
+  {
     name: 'cri-and-kubelet-race',
     what: 'From 1.14 on, a changed registry login or CRI document restarts `cri`. A kubelet that restarts meanwhile is Failed until the next boot. A real node loses this race only sometimes.',
     mark: 'read in source',

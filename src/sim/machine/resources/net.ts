@@ -124,7 +124,7 @@ function linkSpec(link: EffectiveLink, index: number): Readonly<Record<string, u
     linkIndex: 0,
     flags: link.isUp ? 'UP,BROADCAST,RUNNING,MULTICAST,LOWER_UP' : 'UP,BROADCAST,MULTICAST',
     hardwareAddr: link.mac,
-    permanentAddr: isPhysical ? link.mac : '',
+    permanentAddr: isPhysical && link.definition?.hasPermanentMac !== false ? link.mac : '',
     broadcastAddr: 'ff:ff:ff:ff:ff:ff',
     mtu: link.mtu,
     queueDisc: isPhysical ? 'mq' : 'noqueue',

@@ -1,4 +1,6 @@
 /** The questions of `init --discover` and `add`, for machines as they are bought. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { Prompts } from '../../../../src/cli/onboarding/prompts.ts';
 import { EFI_SYSTEM, LINUX_FILESYSTEM } from '../../../../src/sim/machine/disk-content.ts';
@@ -207,6 +209,73 @@ test('the recommended data volume fits the smallest disk that gets one, and give
   expect(await ichor('status --evidence')).toMatch(/StorageClass local-path: \S+, the default/);
   expect(file()).toMatchObject({ kubernetes: expect.stringMatching(/^v1\.36\./) });
   await ichor('plan');
+});
+
+const SPARE = disk('nvme0n1', 932, { transport: 'nvme', model: 'Red SN700' });
+
+test('a second disk is offered by model and size, and gets the data volume', async () => {
+  const media = { talos: 'v1.14.7' };
+  const { ichor } = await site(machine(51, { disks: [disk('sda', 119), SPARE], media }), machine(52, { media }));
+  const offer = 'will be overwritten: Red SN700 (1001 GB) of cp-1; other nodes use their install disk';
+
+  const said = await ichor(INIT, 0, person(['Data volume', offer]));
+
+  expect(said).toContain('The data volume overwrites /dev/nvme0n1 of cp-1.');
+  await ichor('check --live --strict');
+  const run = await ichor('apply --yes --verbose');
+  expect(run).toContain('u-local-path-provisioner is ready on /dev/nvme0n1');
+  expect(run).toContain('u-local-path-provisioner is ready on /dev/sda');
+});
+
+test.for<[string, number, string, readonly Turn[], string | undefined]>([
+  ['Enter', 119, '', [], 'system'],
+  ['Enter, with a small install disk', 64, '', [], undefined],
+  ['--yes', 119, ' --yes --machines 1', [], undefined],
+  ['the choice, with a small install disk', 64, '', [['Data volume', 'second disk']], '{ serial: S-nvme0n1 }'],
+])('only a choice takes the second disk: %s', async ([, gib, flags, turns, place]) => {
+  const { ichor } = await site(machine(51, { disks: [disk('sda', gib), SPARE] }));
+
+  const said = await ichor(`${INIT} --print${flags}`, 0, person(...turns));
+
+  expect(/local-path-provisioner:\s.*?disk: (\{.*?\}|\w+)/s.exec(said)?.[1]).toBe(place);
+});
+
+test.for([
+  ['has data', disk('sdb', 500, { holds: { kind: 'zfs' } })],
+  ['is a USB drive', disk('sdb', 500, { transport: 'usb' })],
+  ['is too small', disk('sdb', 8)],
+] as const)('a second disk that %s is not offered', async ([, second]) => {
+  const { ichor } = await site(machine(51, { disks: [disk('sda', 119), second] }));
+  const user = person(...(second.holds === undefined ? [] : [['cp-1', '/dev/sda'] as const]));
+
+  await ichor(`${INIT} --print`, 0, user);
+
+  expect(user.asked.at(-1)).toContain('Data volume on the install disk of cp-1');
+});
+
+const RECIPIENT = 'age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p';
+
+test.for([
+  ['no rule for the bundle', `path_regex: ^apps/, age: ${RECIPIENT}`, 1, 'no creation rule'],
+  ['a rule that leaves secrets readable', `encrypted_regex: ^data$, age: ${RECIPIENT}`, 4, 'in the clear'],
+  ['a rule without a key', 'path_regex: yaml', 1, 'has no key'],
+] as const)('a .sops.yaml with %s is refused before the first question', async ([, rule, code, problem]) => {
+  const { ichor, folder } = await site(machine(51));
+  writeFileSync(join(folder, '.sops.yaml'), `creation_rules: [{ ${rule} }]\n`);
+  const user = person();
+
+  expect(await ichor(INIT, code, user)).toContain(problem);
+  expect(user.asked).toEqual([]);
+  await ichor(`${INIT} --print`, 0, person());
+});
+
+test('a .sops.yaml with a fitting rule is used', async () => {
+  const { ichor, folder, read } = await site(machine(51));
+  writeFileSync(join(folder, '.sops.yaml'), `creation_rules: [{ age: ${RECIPIENT} }]\n`);
+
+  await ichor(INIT, 0, person());
+
+  expect(read('secrets.sops.yaml')).toContain(RECIPIENT);
 });
 
 test('a system that stays on another disk is named', async () => {
