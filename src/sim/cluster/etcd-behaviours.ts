@@ -69,7 +69,7 @@ export const ETCD_BEHAVIOURS: readonly Behaviour[] = [
     what: 'Without the discovery service, a control plane joins etcd only once the machine that has the address of the endpoint serves the Kubernetes API. A machine that is off is known by the address of its Node.',
     mark: 'recorded',
     source:
-      'Talos 1.14.1 in containers: the log repeats "etcd is waiting to join the cluster"; siderolabs/talos internal/pkg/etcd/endpoints.go',
+      'seen on real Talos 1.14.1, whose log repeats "etcd is waiting to join the cluster"; siderolabs/talos internal/pkg/etcd/endpoints.go',
   },
   {
     name: 'etcd-learner',
