@@ -5,6 +5,7 @@
 import { knownIpsIn } from '../../observe/facts/known-ips.ts';
 import { isVoter } from '../../observe/facts/node-state.ts';
 import { nodeIn, valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
+import { byRule } from '../../reference/rules/rules.ts';
 import { controlPlaneAtEndpoint } from '../../spec/etcd-starter.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { controlPlanes, type NodeSpec } from '../../spec/model.ts';
@@ -49,8 +50,7 @@ export function emptyEndpointFindings(input: Input): readonly Finding[] {
 
       const place = way === node ? 'its own address' : `${way.name} and has no etcd`;
       return findingAboutNode(node, {
-        severity: 'error',
-        rule: 'endpoint-without-etcd',
+        ...byRule('endpoint-without-etcd'),
         message: `${node.name} cannot join etcd: without discovery it looks for the members only at the endpoint ${cluster.endpoint.host}, which is ${place}`,
         hint: moveEndpointHint(voter.node),
       });

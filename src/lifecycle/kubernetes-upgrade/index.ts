@@ -10,6 +10,5 @@ export {
   planManifestSync,
 } from './plan-kubernetes-upgrade.ts';
 export { joiningVersion, lowestControlPlane } from './running-version.ts';
-export { upgradeKubernetes } from './steps/upgrade-kubernetes.ts';
 
 export const KUBERNETES_UPGRADE_STEPS: readonly StepDefinition[] = [pullKubernetes, upgradeKubernetes];

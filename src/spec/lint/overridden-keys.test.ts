@@ -25,7 +25,6 @@ describe.each(['v1.13.9', 'v1.14.1'])('on Talos %s', (talos) => {
       '{ cluster: { network: { podSubnets: [10.9.0.0/16] } } }',
     ],
     ['notice', 'name', '', '{ cluster: { clusterName: other } }'],
-    ['notice', 'endpoint', '', '{ cluster: { controlPlane: { endpoint: "https://a.test:6443" } } }'],
     ['notice', 'install.wipe', 'install: { wipe: false }', '{ machine: { install: { wipe: true } } }'],
     ['notice', 'labels.rack', 'labels: { rack: a }', '{ machine: { nodeLabels: { rack: b } } }'],
     ['notice', 'nameservers', 'network: { nameservers: [9.9.9.9] }', document('ResolverConfig', '$patch: delete')],

@@ -35,7 +35,6 @@ export function keysOf(cluster: Cluster, node: NodeSpec, history: ConfigHistory)
     ...networkKeys(node),
     ...registrationKeys(node),
     ...(node.role === 'controlplane' ? CONTROL_PLANE_KEYS : []),
-    endpointKey(cluster),
     ...CLUSTER_KEYS,
     ...settingKeys(cluster, node, history),
   ];
@@ -165,20 +164,6 @@ const CLUSTER_KEYS: readonly PatchableKey[] = [
     fields: [legacy('machine.features.kubePrism.port'), ['KubePrismConfig', 'port']],
   },
 ];
-
-/** The endpoint's text is also the issuer of tokens, so an imported file keeps one with a slash or without a port in a patch. */
-function endpointKey({ endpoint }: Cluster): PatchableKey {
-  const { origin, hostname } = URL.parse(endpoint.url) ?? {};
-
-  return {
-    ...top('endpoint'),
-    ...fromFields(legacy('cluster.controlPlane.endpoint'), ['KubeClusterConfig', 'endpoint']),
-    isRepeatedBy: (value) =>
-      typeof value === 'string' &&
-      URL.canParse(value) &&
-      [origin, `https://${hostname}`].includes(new URL(value).origin),
-  };
-}
 
 function installKeys(node: NodeSpec): readonly PatchableKey[] {
   const { disk, device } = node.install;

@@ -61,7 +61,7 @@ test('secret names and secret references are not reported as secrets', async () 
   const findings = await lintWith(`gitops: { argocd: { repo: "https://git@git.example/ops", values: { ${values} } } }
 variables: { PROXY: { env: PROXY } }
 patches:
-  - machine: { env: { https_proxy: "http://me:\${PROXY}@proxy.example:3128", TOKEN: "\${PROXY}" } }
+  - machine: { env: { https_proxy: "http://me:\${PROXY}@proxy.example:3128", no_proxy: 10.0.4.0/24, TOKEN: "\${PROXY}" } }
 `);
 
   expect(rules(findings)).toEqual([]);

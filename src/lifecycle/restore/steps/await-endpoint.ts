@@ -3,7 +3,7 @@
  * computer's reach, so the step asks the control planes behind it.
  */
 import { addressesOf } from '../../../observe/facts/node-moves.ts';
-import { nodeIn, valueOf, type NodeObservation, type Observation } from '../../../observe/facts/observation.ts';
+import { valueOf, type NodeObservation, type Observation } from '../../../observe/facts/observation.ts';
 import { NO_OUTCOME } from '../../core/step/outcome.ts';
 import { defineStep, done, pending, type Judgement } from '../../core/step/step-kind.ts';
 import type { ClusterStep, Texts } from '../../core/step/step.ts';
@@ -22,27 +22,27 @@ export const awaitEndpoint = defineStep<EndpointStep>({
 });
 
 function judge({ args: { controlPlanes, vip } }: EndpointStep, observation: Observation): Judgement {
-  const behind = controlPlanes.filter((name) => vip === undefined || hasAddress(nodeIn(observation, name), vip));
-  if (behind.length === 0) return pending(`a control plane to take the VIP ${vip}`);
+  const behind = observation.nodes.filter(
+    (seen) => controlPlanes.includes(seen.node) && (vip === undefined || addressesOf(seen)?.includes(vip) === true),
+  );
+  if (behind.length === 0) return pending(`a control plane to ${vip === undefined ? 'answer' : `take the VIP ${vip}`}`);
 
-  const silent = behind.filter((name) => !servesApi(nodeIn(observation, name)));
+  const silent = behind.filter((seen) => !servesApi(seen));
   if (silent.length > 0)
     return pending(
-      `the API server of ${silent.join(', ')}`,
+      `the API server of ${namesOf(silent)}`,
       'The workers reboot only when the endpoint answers. `ichor doctor` says what keeps this control plane from serving it.',
     );
 
-  return done(`the API server of ${behind.join(', ')} is ready`);
+  return done(`the API server of ${namesOf(behind)} is ready`);
 }
 
-function hasAddress(node: NodeObservation | undefined, ip: string): boolean {
-  return node !== undefined && addressesOf(node)?.includes(ip) === true;
+function namesOf(nodes: readonly NodeObservation[]): string {
+  return nodes.map(({ node }) => node).join(', ');
 }
 
 /** The pod decides if `/readyz` is out of reach. */
-function servesApi(node: NodeObservation | undefined): boolean {
-  if (node === undefined) return false;
-
+function servesApi(node: NodeObservation): boolean {
   const pod = valueOf(node.facts.kubernetesParts)?.find(({ name }) => name === 'kube-apiserver');
   return (valueOf(node.facts.apiServer) ?? pod)?.isReady === true;
 }

@@ -420,7 +420,7 @@ describe('disks that were used before', () => {
       message: expect.stringMatching(
         /Talos v1\.12\.4 is already installed on \/dev\/nvme0n1, and `install\.disk` matches \/dev\/sda/,
       ),
-      hint: expect.stringContaining('talos.experimental.wipe=system'),
+      hint: expect.stringContaining('"Reset system disk"'),
     });
 
     world.simulation.fault('cp-1', { kind: 'boot-entry', entry: 'reset' });
