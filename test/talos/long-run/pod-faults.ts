@@ -8,7 +8,7 @@ import { patchNode, type Move } from './move.ts';
 const APPLY = 'apply --yes';
 
 export const POD_FAULTS: Readonly<Record<string, Move>> = {
-  async 'an edit that breaks DNS for new pods fails its run'(lab, node) {
+  async 'an edit that breaks DNS for new pods is taken back'(lab, node) {
     const base = lab.file;
     // The name server makes it a change of the network, which is probed.
     lab.edit((file) => (file.network['nameservers'] = SITE.nameservers.slice(0, 1)));
@@ -21,6 +21,7 @@ export const POD_FAULTS: Readonly<Record<string, Move>> = {
     expect(code, text).toBe(3);
     expect(text).toMatch(/step-failed: .*(DNS|resolve)/);
     expect(verdict).toContain(node);
+    expect(lab.takeReverts()).toEqual([expect.stringContaining('clusterDNS')]);
     await lab.ichor(APPLY);
   },
   async 'status notices that CoreDNS is gone'(lab) {

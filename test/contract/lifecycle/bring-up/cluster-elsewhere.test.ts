@@ -38,7 +38,7 @@ describe('a cluster that runs on machines which the file does not name', () => {
     expect(before.births()).toBe(1);
     expect(result).toMatchObject({
       exit: 4,
-      message: expect.stringMatching(/^cp-[12] is a member of etcd, but not in the file$/),
+      message: expect.stringMatching(/^changed cp-9; cp-[12] is a member of etcd, but not in the file$/),
     });
   });
 
