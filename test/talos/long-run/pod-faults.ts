@@ -65,6 +65,8 @@ export const POD_FAULTS_ALONE: Readonly<Record<string, Move>> = {
     const patch = lab.file.talos.includes('1.13.')
       ? { cluster: { apiServer: { extraArgs } } }
       : { apiVersion: 'v1alpha1', kind: 'KubeServiceAccountConfig', issuer };
+    // This move is about a fault that stays.
+    lab.edit((file) => delete file['limits']);
     patchNode(lab, 'cp-1', patch);
     lab.application.allow('outage', 'lost-tokens');
     try {
