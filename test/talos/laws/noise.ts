@@ -39,6 +39,10 @@ export const NOISE: readonly (readonly [keys: RegExp, reason: string])[] = [
     /^file \/etc\/kubernetes\/kubelet\.yaml$/,
     'it holds that port; the keys `kubelet.…` have its settings as the kubelet reports them',
   ],
+  [
+    /^process etcd \/etc\/hosts$/,
+    'etcd keeps the file of its start, but Talos gives it addresses for its peers, so it looks up no host entry',
+  ],
   [/^process etcd --initial-cluster/, 'etcd gets these only at its first start'],
   [/\/tcp_fastopen_key$/, 'the kernel draws it at each boot'],
   [/\/nf_conntrack_count$/, 'it counts connections'],
