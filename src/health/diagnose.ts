@@ -329,7 +329,7 @@ function summaryOf(group: Problem, { nodes, message }: Fault): string {
   return text.endsWith('.') ? text : `${text}.`;
 }
 
-/** The evidence of a crash loop begins with the service's name and the words of the title, so it stands in for the title. */
+/** The evidence of a crash loop already has the service's name and the title's words, so it replaces the title. */
 function crashLeadOf(group: Problem, title: string): string | undefined {
   const [lead, ...others] = new Set(group.map(({ evidence }) => /^\S+ keeps crashing/.exec(evidence[0] ?? '')?.[0]));
 

@@ -1,4 +1,4 @@
-/** Whoever meets a machine that has had Talos gets the same way out, with the harmless part first. */
+/** The hints of a scan say how to reuse a machine that has had Talos. They name its secrets before the wipe. */
 import { expect, test } from 'vitest';
 import { startOverHint } from './find-machines.ts';
 

@@ -145,7 +145,8 @@ type VolumeOption = readonly [label: string, place: DataVolumePlace];
 
 /** Enter never takes a second disk, unless the user has chosen it in an earlier round. */
 async function askDataVolumes({ prompts }: Interview, proposal: ClusterProposal): Answer {
-  const [onInstallDisk, onSecondDisk] = [installDiskOption(proposal), secondDiskOption(proposal)];
+  const onInstallDisk = installDiskOption(proposal);
+  const onSecondDisk = secondDiskOption(proposal);
   if (onInstallDisk === undefined && onSecondDisk === undefined) return { dataVolumes: undefined };
 
   const none: VolumeOption = ['No: data gets another disk, or shares Talos’ partition, which a restore erases', 'none'];

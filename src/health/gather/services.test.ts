@@ -34,7 +34,8 @@ test.each([
   [DISTRUST, 'cannot validate certificate', true],
   ['failed to reach the database', 'the database', false],
 ])('an unavailable APIService is shown with the line %s of its pod', async (text, quoted, namesFeature) => {
-  const [metadata, labels] = [{ namespace: 'watch', name: 'metrics' }, { app: 'metrics' }];
+  const metadata = { namespace: 'watch', name: 'metrics' };
+  const labels = { app: 'metrics' };
   const list = listOf({
     apiservices: [
       {

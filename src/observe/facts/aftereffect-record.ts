@@ -49,7 +49,7 @@ export function parseAftereffects(annotations: Readonly<Record<string, string>>)
 }
 
 /**
- * Whoever may annotate a Node can write this text, and the views offer what stands in backticks as a command of Ichor's. Ichor's own texts
+ * Anyone who may annotate a Node can write this text, and the views show text in backticks as an Ichor command. Ichor's own texts
  * quote only a setting, with or without its value.
  */
 function withoutCommands(sentence: string): string {

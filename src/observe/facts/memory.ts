@@ -14,7 +14,7 @@ const memoryModuleKind = defineKind({
   map: ({ sizeMiB }) => sizeMiB * 2 ** 20,
 });
 
-/** Either size stands in for the other: a board may lack SMBIOS, and before Talos 1.13 the kernel's total is not served in maintenance mode. */
+/** If one size is unknown, the other is used: a board may lack SMBIOS, and before Talos 1.13 the kernel's total is not served in maintenance mode. */
 export interface MemorySizes {
   /** The sum of the modules. */
   readonly installedBytes: number;

@@ -60,7 +60,8 @@ function checkNode(cluster: ConfiguredCluster, node: NodeSpec): readonly Finding
 
 function patchWins(patched: PatchedNode, key: PatchableKey, title: string): Conflict | undefined {
   const { node, config, history } = patched;
-  const [wanted, given] = [key.read(history.after(0)), key.read(config)];
+  const wanted = key.read(history.after(0));
+  const given = key.read(config);
   const isKept = (values: readonly string[]): boolean => wanted.every((value) => values.includes(value));
   if (isKept(given)) return undefined;
 

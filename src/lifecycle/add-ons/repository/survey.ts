@@ -43,7 +43,8 @@ export function surveyRepository(cluster: Cluster, files: GitFiles): Survey {
   const hasPlainRoot = repo !== undefined && gitOpsRelease(cluster) === undefined;
   const path = written ?? (hasPlainRoot ? '' : instancePath(files));
   const root = path === undefined ? undefined : resolveInRepository('', path);
-  const [inGit, kustomize] = [readRepositoryCharts(files, [], { path, repo }), kustomizeOf(files)];
+  const inGit = readRepositoryCharts(files, [], { path, repo });
+  const kustomize = kustomizeOf(files);
   const { sources } = inGit;
   const isOwn = (one: GitDocument): boolean =>
     isFlux ? isOwnKustomization(one, sources) : repo !== undefined && isOwnApplication(one, sources);

@@ -84,7 +84,8 @@ function isChanged(read: Reader, { before, after }: Stages): boolean {
 /** The key gets the disk that counts. An older config can have both a path and a selector, which only a patch can keep. */
 function withoutOverruledDisk(node: DraftNode, stages: Stages, talos: string): DraftNode {
   const { disk: key, ...install } = mapAt(node.values, 'install');
-  const [before, { disk, diskSelector }] = [legacyInstallOf(stages.before), legacyInstallOf(stages.after)];
+  const before = legacyInstallOf(stages.before);
+  const { disk, diskSelector } = legacyInstallOf(stages.after);
   const final = configuredDisk(stages.after);
   const hasBoth = typeof disk === 'string' && disk !== '' && isRecord(diskSelector);
   const isSelectorDeleted = isRecord(before['diskSelector']) && !isRecord(diskSelector);
@@ -110,10 +111,12 @@ function legacyInstallOf(config: MachineConfig): PlainMap {
 
 /** An entry that a patch deletes stays, because Talos refuses to delete what is not there. */
 function withoutOverruledEntries(node: DraftNode, { before, after }: Stages): DraftNode {
-  const [written, final] = [importedRegistration(before), importedRegistration(after)];
+  const written = importedRegistration(before);
+  const final = importedRegistration(after);
 
   const maps = ['labels', 'annotations', 'taints'].map((key) => {
-    const [old, now] = [mapAt(written, key), mapAt(final, key)];
+    const old = mapAt(written, key);
+    const now = mapAt(final, key);
     const kept = Object.entries(mapAt(node.values, key)).filter(
       ([name]) => now[name] === undefined || old[name] === undefined || now[name] === old[name],
     );
