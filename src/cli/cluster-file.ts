@@ -65,30 +65,34 @@ export async function requireClusterAndWarn(
 
 /**
  * Collects the file's warnings instead of printing them, so that they do not push the plan off the screen. The plan shows their count. A command
- * that `appliesFile` still prints those that explain why a setting has no effect.
+ * that `appliesFile` lists those among its notes that explain why a setting has no effect.
  */
 export function withDeferredWarnings(
   context: IchorContext,
   flags: { readonly output: string; readonly verbose: boolean },
   { appliesFile = false } = {},
 ): IchorContext {
-  const printsAtOnce = ({ rule, failsCheck }: Finding): boolean =>
+  const isPrinted = ({ rule, failsCheck }: Finding): boolean =>
     failsCheck === true ||
     flags.verbose ||
     flags.output !== 'text' ||
     (appliesFile && RULES.get(rule)?.consequence === 'no-effect');
-  return { fileWarnings: { printsAtOnce, found: [] }, ...context };
+  return { fileWarnings: { isPrinted, followPlan: flags.output === 'text', found: [], waiting: [] }, ...context };
 }
 
 function reportFindings(context: IchorContext, findings: readonly Finding[], isBroken: boolean): void {
-  const { printsAtOnce = () => true, found = [] } = context.fileWarnings ?? {};
+  const { isPrinted = () => true, followPlan = false, found = [], waiting = [] } = context.fileWarnings ?? {};
   // An operation may check the configs twice.
   const keyOf = ({ rule, message, where }: Finding): string => JSON.stringify([rule, message, where]);
   const known = new Set(found.map(keyOf));
   const added = findings.filter((finding) => !known.has(keyOf(finding)));
   found.push(...added);
-  const shown = isBroken ? findings : added.filter(printsAtOnce);
-  if (shown.length > 0) say(context, abridgeFindings(shown, SHOWN_PER_RULE, stderrColours(context)));
+
+  // No plan follows a broken file.
+  const earlier = isBroken ? waiting.splice(0).filter((one) => !findings.includes(one)) : [];
+  const shown = isBroken ? [...earlier, ...findings] : added.filter(isPrinted);
+  if (followPlan && !isBroken) waiting.push(...shown);
+  else if (shown.length > 0) say(context, abridgeFindings(shown, SHOWN_PER_RULE, stderrColours(context)));
 }
 
 /** Accepts the cluster file either as an argument or with --file. */

@@ -15,8 +15,13 @@ export interface OutputStream {
 
 /** The warnings of a valid cluster file. Those that are not printed at once are left to the plan, which prints or counts them. */
 export interface FileWarnings {
-  readonly printsAtOnce: (warning: Finding) => boolean;
+  /** True for a warning that the command prints. It only counts the others. */
+  readonly isPrinted: (warning: Finding) => boolean;
+  /** Warnings are printed with the plan's notes, and not at once. */
+  readonly followPlan: boolean;
   readonly found: Finding[];
+  /** Those that are still to be printed. */
+  readonly waiting: Finding[];
 }
 
 export interface IchorContext extends CommandContext, Host {

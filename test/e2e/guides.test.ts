@@ -9,6 +9,7 @@ import { describe, expect, it } from 'vitest';
 import { missingIn, programsOf, readGuide, renderScript, updateGuide } from '../../tools/check-docs.ts';
 import { lacksNetworkFor, runInGuideShell } from '../support/guide-shell.ts';
 import { hasPrograms } from '../support/needs.ts';
+import { screenFaults } from '../support/screen-rules.ts';
 import { GUIDE_CLUSTERS } from '../support/guide-clusters.ts';
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url));
@@ -29,7 +30,7 @@ describe('guides', () => {
     skip(!hasPrograms(...programsOf(blocks)));
     skip(lacksNetworkFor(renderScript(blocks)), 'needs user namespaces and ip');
 
-    const { code, output } = await runInGuideShell(renderScript(blocks));
+    const { code, output, screens } = await runInGuideShell(renderScript(blocks));
     mkdirSync(`${ROOT}tmp/guides`, { recursive: true });
     writeFileSync(`${ROOT}tmp/guides/${basename(page, '.md')}.txt`, output);
 
@@ -38,5 +39,9 @@ describe('guides', () => {
     if (isUpdate) writeFileSync(ROOT + page, updateGuide(text, output));
     const checked = blocks.filter(({ kind }) => !isUpdate || kind !== 'output');
     expect(missingIn(checked, output), output).toEqual([]);
+
+    // Only a terminal ends its lines with a carriage return.
+    const faults = screens.map((screen) => screenFaults({ text: screen, isWrapped: screen.includes('\r') }));
+    expect((await Promise.all(faults)).flat()).toEqual([]);
   });
 });

@@ -12,12 +12,17 @@ import { rulesText } from '../../src/app/first-repository/repository.ts';
 const EXAMPLES = fileURLToPath(new URL('../../examples', import.meta.url));
 const AGREE = fileURLToPath(new URL('agree.js', import.meta.url));
 
+/** Begins the output of each command. It goes past the command's own redirections, to descriptor 8. */
+const MARK = '\u001E';
+
 const LAUNCHER = `#!/bin/sh
+{ printf '${MARK}' >&8; } 2>/dev/null
 [ "$1" = sim ] && set -- "$@" --latencies '${QUICK_MACHINES}'
 exec '${process.execPath}' '${PROGRAM}' "$@"
 `;
 
 const FUNCTIONS = `
+exec 8>&1
 use_cluster() { cp "$TMPDIR"/prepared/"$1".yaml cluster.yaml; }
 use_example() { cp -R '${EXAMPLES}'/"$1"/. .; }
 edit() { sed "$@" cluster.yaml >cluster.new && mv cluster.new cluster.yaml; }
@@ -56,7 +61,7 @@ add_network() {
   ip link set lo up && ip link add lab type veth peer name switch && ip address add "$1" dev lab &&
     ip link set switch up && ip link set lab up
 }
-agree_on_terminal() { ichor() { '${process.execPath}' '${AGREE}' "ichor $*"; }; }
+agree_on_terminal() { ichor() { printf '${MARK}'; '${process.execPath}' '${AGREE}' "ichor $*"; }; }
 bring_up() { { [ $# = 0 ] || use_cluster "$1"; } && use_secrets && simulate && ichor apply --yes; }
 `;
 
@@ -75,6 +80,8 @@ export interface ShellResult {
   readonly code: number | null;
   /** As a reader with real machines would see it: without the simulator's notice and the temporary folder. */
   readonly output: string;
+  /** The same, for each command of Ichor. */
+  readonly screens: readonly string[];
 }
 
 export async function runInGuideShell(script: string): Promise<ShellResult> {
@@ -84,12 +91,12 @@ export async function runInGuideShell(script: string): Promise<ShellResult> {
     if (!USES_PLAINTEXT.test(script) || script.includes('ichor secrets generate')) rmSync(sandbox.path('secrets.yaml'));
     const { code, output } = await bash(sandbox, FUNCTIONS + script);
     const tidy = output
-      .replace(/^Simulated machines \(.*\n/gm, '')
+      .replace(new RegExp(`(?<=^|${MARK})Simulated machines \\(.*\\n`, 'gm'), '')
       .replaceAll(sandbox.path('world.json.state'), '~/.local/state/ichor')
       .replaceAll(sandbox.path('home'), '~')
       .replaceAll(sandbox.path('state'), '~/.local/state')
       .replaceAll(`${sandbox.folder}/`, '');
-    return { code, output: tidy };
+    return { code, output: tidy.replaceAll(MARK, ''), screens: tidy.split(MARK).map((text) => text.split(/^@@ \d+$/m)[0] ?? '') };
   } finally {
     sandbox.remove();
   }
@@ -116,7 +123,7 @@ async function prepare(sandbox: Sandbox): Promise<void> {
     writeFileSync(sandbox.path('prepared', name), text, { mode: 0o600 });
 }
 
-function bash(sandbox: Sandbox, script: string): Promise<ShellResult> {
+function bash(sandbox: Sandbox, script: string): Promise<Omit<ShellResult, 'screens'>> {
   const [program = '', ...before] = [...(ADDS_NETWORK.test(script) ? ['unshare', '-Urn'] : []), 'bash'];
   const child = spawn(program, [...before, '-c', script], {
     cwd: sandbox.folder,

@@ -1,32 +1,16 @@
 /** Every command has help that fits a terminal, examples that its flags accept, and a documented JSON output. */
-import { buildApplication, run, type Command } from '@stricli/core';
 import { describe, expect, it } from 'vitest';
-import { applicationFor } from '../../src/cli/application.ts';
 import { OPERATION_COMMANDS } from '../../src/cli/commands.ts';
 import { rebootCommand, rollbackCommand } from '../../src/cli/commands/reboot.ts';
-import type { IchorContext } from '../../src/cli/context.ts';
 import { OUTPUTS } from '../../src/cli/output-schemas.ts';
 import { EXAMPLES } from '../../src/reference/examples.ts';
 import { outputSummary } from '../../src/reference/outputs.ts';
-import { runInProcess, silentContext } from '../../test/support/cli-in-process.ts';
+import { runInProcess } from '../../test/support/cli-in-process.ts';
+import { parserErrors, wordsOf } from '../../test/support/printed-commands.ts';
 import { isCommand, loadTargets } from './command-tree.ts';
 
 const targets = await loadTargets();
 const commands = targets.filter(isCommand);
-
-/** What the real parser says about the words. The command itself does not run. */
-async function parserErrors(command: Command<IchorContext>, words: readonly string[]): Promise<string> {
-  const { context, written } = silentContext('/');
-  const { config } = await applicationFor([]);
-  const idle = { ...command, loader: async () => () => undefined };
-  await run(buildApplication(idle, { name: 'ichor', scanner: config.scanner }), words, context);
-  return written.stderr;
-}
-
-function wordsOf(line: string): readonly string[] {
-  const [command = ''] = line.split(/ [<>|] /);
-  return (command.match(/'[^']*'|"[^"]*"|\S+/g) ?? []).map((word) => word.replace(/^(['"])(.*)\1$/, '$2'));
-}
 
 describe('examples', () => {
   it('exist in src/reference/examples.ts for every command, and for nothing else', () => {

@@ -13,10 +13,10 @@ import {
   type Step,
 } from '../../lifecycle/core/index.ts';
 import type { Finding } from '../../spec/finding.ts';
-import { settingLines, settingsOf } from './plan-settings.ts';
+import { settingLines, settingsOf, sharedNote } from './plan-settings.ts';
 import { namesIn, withNodes, type PlanViewInput } from './plan-view-input.ts';
 import { asWritten } from '../../observe/machine-config/as-written.ts';
-import { changeText } from '../../lifecycle/config/index.ts';
+import { plainName } from './setting-diff.ts';
 import { laterStages, stageName, stageText } from './plan-stages.ts';
 
 type Change = NonNullable<Outcome['change']>;
@@ -59,7 +59,7 @@ function stepsHeadline(input: PlanViewInput): string {
   const textsOf = ({ own, node = '' }: (typeof changes)[number]): readonly string[] =>
     own.flatMap(({ declared, feature, difference }) => {
       if (feature !== undefined) return [];
-      return difference === undefined ? declared : asWritten(cluster, node, difference).map(changeText);
+      return difference === undefined ? declared : asWritten(cluster, node, difference).map(plainName);
     });
   const covered = new Set(changes.filter(({ goal }) => goal !== undefined).flatMap(textsOf));
   const settings = new Set(changes.flatMap(textsOf).filter((text) => !covered.has(text)));
@@ -204,8 +204,9 @@ function withDocumentsOnce(input: PlanViewInput, steps: readonly Step[]): readon
 }
 
 function settingRows(input: PlanViewInput): readonly OutcomeRow[] {
-  const all = [...groupBy(settingLines(input), ({ text, note }) => `${text}\n${note}`).values()].map((alike) => ({
+  const all = [...groupBy(settingLines(input), ({ text }) => text).values()].map((alike) => ({
     ...alike[0],
+    note: sharedNote(alike.map(({ note }) => note)),
     names: namesIn(
       input,
       alike.map(({ node }) => node),

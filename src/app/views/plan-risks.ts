@@ -8,6 +8,7 @@ import {
   isDisruption,
   lacksSeveralConsents,
   outcomeOf,
+  pendingDifferences,
   skippedGates,
   traitsOf,
   withoutCover,
@@ -25,6 +26,7 @@ import { type ObjectGate, controlPlanes, wantedIp, type Gate } from '../../spec/
 import { namesIn, withNodes, type PlanViewInput } from './plan-view-input.ts';
 import { summarizeContents } from '../../images/disks/foreign.ts';
 import { shownArgument } from '../../talos/settings/shown.ts';
+import { downSteps, downtimes, isApiOutage, lossText } from './plan-outages.ts';
 
 const IRREVERSIBLE_RULES: ReadonlySet<string> = new Set(['etcd-no-way-back', 'config-no-way-back']);
 const OUTAGE_RULE = 'endpoint-gap';
@@ -94,7 +96,11 @@ function erasedRows(input: PlanViewInput): readonly RiskRow[] {
     const { node = 'cluster', loss } = consent;
     return { node, text: erasedBy(consent) ?? loss, consents: [consent] };
   });
-  const losses = [...ofSteps, ...further];
+  const overwritten = input.plan.steps.flatMap((step) => {
+    const { overwrites } = outcomeOf(step);
+    return typeof overwrites === 'string' ? { node: step.node ?? 'cluster', text: overwrites, consents: [] } : [];
+  });
+  const losses = [...ofSteps, ...further, ...overwritten];
   const keyOf = ({ text, consents }: (typeof losses)[number]): string => `${consents.every(isConsentGiven)} ${text}`;
   return [...groupBy(losses, keyOf).values()].flatMap((alike) => {
     const names = alike.map(({ node }) => node);
@@ -129,6 +135,11 @@ function erasuresWithoutStep(input: PlanViewInput): readonly PlannedConsent[] {
   );
 }
 
+/** The consents whose loss is in the table of erased data. */
+export function listedErasures(input: PlanViewInput): ReadonlySet<PlannedConsent> {
+  return new Set([...input.plan.steps.flatMap((step) => erasuresOf(input, step)), ...erasuresWithoutStep(input)]);
+}
+
 function isAsked({ willAsk }: PlanViewInput, consents: readonly PlannedConsent[]): boolean {
   return willAsk === true && consents.every((one) => one.need !== 'override' && !isConsentGiven(one));
 }
@@ -150,28 +161,31 @@ function confirmFlagFor(planned: readonly PlannedConsent[]): string {
 }
 
 /**
- * Builds the rows for either the given or the missing consents. Optional consents are shown elsewhere: a missing one beside the change that it
- * blocks, and a given one as a step. If consents of several kinds are missing, all are listed here.
+ * Builds the rows for either the given or the missing consents. A loss gets no row if it stands elsewhere: in the table of erased data, in the
+ * question that follows, beside the change that waits for it, as a step, or among the outages.
  */
 function consentRows(input: PlanViewInput, areGiven: boolean): readonly RiskRow[] {
   const { plan, isVerbose } = input;
-  const erasures = new Set([...plan.steps.flatMap((step) => erasuresOf(input, step)), ...erasuresWithoutStep(input)]);
   const shown = (plan.consents ?? []).filter((one) => isConsentGiven(one) === areGiven);
   if (areGiven && isVerbose === true)
     return shown.map((one) => ({
       label: `${consentToken(one)}${one.givenAs === consentToken(one) ? '' : ` (given as ${one.givenAs})`}`,
       text: one.loss,
     }));
-  const listsAll = !areGiven && (lacksSeveralConsents(plan) || shown.some(({ action }) => action === 'remove'));
-  const others = shown.filter((one) => (listsAll || one.need !== 'optional') && !erasures.has(one));
-  const lossOf = ({ loss, node }: PlannedConsent): string => (node === undefined ? loss : loss.replace(node, 'NODES'));
-  return [...groupBy(others, lossOf)].map(([text, alike]) => ({
-    label: isAsked(input, alike)
-      ? namesIn(
-          input,
-          alike.map(({ node = 'cluster' }) => node),
-        )
-      : confirmFlagFor(alike),
+
+  const erasures = listedErasures(input);
+  const awaited = new Set(pendingDifferences(plan).flatMap(({ confirm = [] }) => confirm));
+  const listsOffers = !areGiven && (lacksSeveralConsents(plan) || shown.some(({ action }) => action === 'remove'));
+  const hasRow = (one: PlannedConsent): boolean => {
+    if (erasures.has(one) || isAsked(input, [one])) return false;
+    if (one.need === 'optional') return listsOffers && !awaited.has(consentToken(one));
+    return !(areGiven && isApiOutage(one) && downSteps(input).some(({ node }) => node === one.node));
+  };
+  const lossOf = (one: PlannedConsent): string =>
+    one.node === undefined ? one.loss : lossText(input, one).replace(one.node, 'NODES');
+
+  return [...groupBy(shown.filter(hasRow), lossOf)].map(([text, alike]) => ({
+    label: confirmFlagFor(alike),
     text: withNodes(
       input,
       alike.map(({ node }) => ({ text, node })),
@@ -202,19 +216,11 @@ export function outagesOf(input: PlanViewInput): {
   readonly gaps: readonly string[];
   readonly api: string | undefined;
 } {
-  const { plan, cluster, observation } = input;
-  const down = plan.steps.filter(
-    (step) => isDisruption(step, observation) && outcomeOf(step).unavailable === undefined,
-  );
-  // Estimated time until a removed node is back, as in a rebuild. Infinity if the plan does not add it again.
-  const returnMs = (node: string): number =>
-    plan.steps.find((step) => step.node === node && outcomeOf(step).change === 'add')?.estimateMs ?? Infinity;
-  const outages = [...groupBy(down, ({ node = '' }) => node)].map(([node, steps]) => ({
-    node,
-    ms:
-      steps.reduce((sum, step) => sum + step.estimateMs, 0) +
-      (steps.some((step) => traitsOf(step).leavesCluster) ? returnMs(node) : 0),
-  }));
+  const { plan, cluster } = input;
+  // The consent that is still missing says this outage.
+  const stated = plan.consents?.find((one) => isApiOutage(one) && !isConsentGiven(one))?.node;
+  const down = downSteps(input).filter(({ node }) => node !== stated);
+  const outages = downtimes(input).filter(({ node }) => node !== stated);
   const ofNodes = [...groupBy(outages, ({ ms }) => ms)].map(([ms, alike]) => {
     const names = alike.map(({ node }) => node);
     if (ms !== Infinity && names.length > 1 && names.length === cluster.nodes.length)
@@ -242,7 +248,7 @@ function apiText(
   const { size, voters } = etcdOf(observation);
   const [first] = planes;
   if (first === undefined) return undefined;
-  if (size === 1) return `The Kubernetes API is down while ${first.name}, the only control plane, is down`;
+  if (size === 1) return `${first.name} is the only control plane, so the Kubernetes API is down too`;
   const { host } = cluster.endpoint;
   const addressOf = (name: string): string | undefined => {
     const reached = nodeIn(observation, name)?.reached;

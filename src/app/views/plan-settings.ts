@@ -3,18 +3,17 @@ import { OLDER_FORMAT } from '../../observe/machine-config/edited-lines.ts';
 import { groupBy } from '../../base/node-names.ts';
 import { memoizeByObject } from '../../base/once.ts';
 import { counted } from '../../base/plural.ts';
-import { changeText, needText, notInEffectText } from '../../lifecycle/config/index.ts';
+import { changeText, needText } from '../../lifecycle/config/index.ts';
 import { outcomeOf, sends, type Step } from '../../lifecycle/core/index.ts';
 import { nodeIn, valueOf } from '../../observe/facts/observation.ts';
-import { shownName, withContentShown, type ConfigDifference } from '../../observe/machine-config/diff.ts';
+import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
 import { tracedValues } from '../../render/configured.ts';
 import type { TracedValue } from '../../render/feature-values.ts';
 import { featureImage, featuresOf } from '../../spec/node-features.ts';
 import { accessTexts, mayDecideAccess } from './access-settings.ts';
 import type { PlanViewInput } from './plan-view-input.ts';
 import { asWritten } from '../../observe/machine-config/as-written.ts';
-import { SECRET } from '../../talos/settings/shown.ts';
-import { isNotInEffect } from '../../talos/settings/outside-config.ts';
+import { actsOn, plainName, settingDiffs } from './setting-diff.ts';
 import { isWithinSetting, settingLabel } from '../../talos/settings/setting.ts';
 
 export interface StepSetting {
@@ -30,6 +29,8 @@ export interface StepSetting {
 
 export interface SettingLine {
   readonly node: string;
+  /** The setting. Lines with the same name count as one edit. */
+  readonly name: string;
   readonly text: string;
   readonly note?: string | undefined;
   /** A long list never cuts this line. */
@@ -38,10 +39,24 @@ export interface SettingLine {
 
 /** The lines of all nodes: first the features, then the other settings. */
 export function settingLines(input: PlanViewInput): readonly SettingLine[] {
-  return [...groupBy(input.plan.steps, ({ node = 'cluster' }) => node)].flatMap(([node, steps]) => {
+  const ofNodes = [...groupBy(input.plan.steps, ({ node = 'cluster' }) => node)].map(([node, steps]) => {
     const settings = steps.flatMap((step) => settingsOf(input, step));
-    return [...featureLines(node, settings), ...settings.flatMap((setting) => ownLines(input, node, setting))];
+    const spec = input.cluster.nodes.find(({ name }) => name === node);
+    const acting = settings.filter(({ difference }) => difference === undefined || actsOn(spec, difference));
+    const stored = settings.filter((setting) => !acting.includes(setting));
+
+    return {
+      acting: [...featureLines(node, acting), ...ownLines(input, node, acting)],
+      stored: ownLines(input, node, stored),
+    };
   });
+
+  // What a worker only stores is listed if no control plane's line shows that edit.
+  const names = new Set(ofNodes.flatMap(({ acting }) => acting.map(({ name }) => name)));
+  return ofNodes.flatMap(({ acting, stored }) => [
+    ...acting,
+    ...stored.filter(({ name }) => !names.has(name)).map((line) => ({ ...line, note: 'no effect' })),
+  ]);
 }
 
 function featureLines(node: string, settings: readonly StepSetting[]): readonly SettingLine[] {
@@ -53,23 +68,38 @@ function featureLines(node: string, settings: readonly StepSetting[]): readonly 
       ...(count === 0 ? [] : [counted(count, 'setting')]),
       ...(extensions.length === 0 ? [] : [`extension${extensions.length > 1 ? 's' : ''} ${extensions.join(', ')}`]),
     ];
-    return { node, text: `set up ${feature}: ${parts.join('; ')}`, isEssential: true };
+    return { node, name: feature, text: `set up ${feature}: ${parts.join('; ')}`, isEssential: true };
   });
 }
 
-function ownLines(
-  { cluster }: PlanViewInput,
-  node: string,
-  { declared, difference, feature, isWithImage }: StepSetting,
-): readonly SettingLine[] {
-  if (feature !== undefined) return [];
-  if (difference === undefined) return [{ node, text: declared, isEssential: false }];
-  const note = isWithImage === true ? undefined : effectOf(difference);
-  // The node's own line names the restart or the trial that rules and issuers need.
-  const texts =
-    accessTexts(difference)?.map((text) => ({ text })) ??
-    asWritten(cluster, node, difference).map((one) => ({ text: settingText(one), note }));
-  return texts.map((line) => ({ ...line, node, isEssential: mayDecideAccess(difference) }));
+function ownLines({ cluster }: PlanViewInput, node: string, settings: readonly StepSetting[]): readonly SettingLine[] {
+  const own = settings.filter(({ feature }) => feature === undefined);
+  const worded = own.flatMap(({ declared, difference }): readonly SettingLine[] => {
+    if (difference === undefined) return [{ node, name: declared, text: declared, isEssential: false }];
+
+    // The node's own line names the restart or the trial that rules and issuers need.
+    const line = { node, name: plainName(difference), isEssential: mayDecideAccess(difference) };
+    return (accessTexts(difference) ?? []).map((text) => ({ ...line, text }));
+  });
+
+  const written = new Map(
+    own.flatMap((setting) => {
+      const { difference } = setting;
+      if (difference === undefined || accessTexts(difference) !== undefined) return [];
+      return asWritten(cluster, node, difference).map((one) => [one, setting] as const);
+    }),
+  );
+  const diffs = settingDiffs([...written.keys()]).map(({ name, text, differences }): SettingLine => {
+    const notes = differences.map((one) => (written.get(one)?.isWithImage === true ? undefined : effectOf(one)));
+    return { node, name, text, note: sharedNote(notes), isEssential: differences.some(mayDecideAccess) };
+  });
+
+  return [...worded, ...diffs];
+}
+
+/** An edit that takes effect in several ways gets no note: the lines of its nodes say what restarts. */
+export function sharedNote(notes: readonly (string | undefined)[]): string | undefined {
+  return new Set(notes).size === 1 ? notes[0] : undefined;
 }
 
 /** Lists the settings that a step changes. The step has only the new value, so the old value and the effect come from the observation. */
@@ -144,22 +174,6 @@ const tracesOf = memoizeByObject((cluster: PlanViewInput['cluster']) => {
     }
   };
 });
-
-export function settingText(difference: ConfigDifference): string {
-  const { change, from, to } = withContentShown(difference);
-  if (isNotInEffect(difference)) return notInEffectText(difference);
-  const name = shownName(difference);
-  const shown = (value: string | undefined): string => (value === undefined || value === SECRET ? '' : `: ${value}`);
-  if (change === 'removed') return `remove ${name}${shown(from)}`;
-  if (change === 'added') return `add ${name}${to === SECRET ? ' (value not shown)' : shown(to)}`;
-  const lines = difference.content?.lines;
-  if (lines !== undefined) return `change ${name} (${lines}; text not shown)`;
-  // The user's own text is shown, even if the one that it replaces is not.
-  if (from === SECRET && to !== undefined && to !== SECRET) return `${name}: ${from} -> ${to}`;
-
-  const isShown = from !== to && [from, to].every((value) => value !== undefined && value !== SECRET);
-  return isShown ? `${name}: ${from} -> ${to}` : `change ${name} (value not shown)`;
-}
 
 export function effectOf({ effect }: ConfigDifference): string | undefined {
   const notes: Readonly<Record<string, string>> = {

@@ -1,9 +1,10 @@
 /** The state of a run, as a pure function of its events. The board and the log are made from it. */
 import type { Condition } from '../../health/condition.ts';
-import { withoutNodeName, type Plan, type RunEvent, type Step } from '../../lifecycle/core/index.ts';
+import { outcomeOf, withoutNodeName, type Plan, type RunEvent, type Step } from '../../lifecycle/core/index.ts';
 import type { NodeObservation } from '../../observe/facts/observation.ts';
 import type { Cluster } from '../../spec/model.ts';
-import { withShortSettings, wordingsOf, type Wordings } from './short-settings.ts';
+import { changedSettingCount, withShortSettings, wordingsOf, type Wordings } from './short-settings.ts';
+import { counted } from '../../base/plural.ts';
 
 /** Steps that belong to no single node are shown under this name. */
 export const CLUSTER_ROW = 'cluster';
@@ -17,6 +18,8 @@ export interface StepProgress {
   /** Absent for a step that no plan has announced. */
   readonly step?: Step | undefined;
   readonly wordings?: Wordings | undefined;
+  /** What the step's line says when it is done, unless that is its evidence. */
+  readonly finished?: string | undefined;
   /** Epoch times of the step's first and latest events. */
   readonly since?: number | undefined;
   readonly until?: number;
@@ -69,7 +72,11 @@ export function advance(progress: Progress, event: RunEvent): Progress {
       return set('working', `waiting for ${short(event.what)}`);
     case 'step-progress':
       return event.message === ACCEPTED ? progress : set('working', event.message.split('\n', 1).join(''));
-    case 'step-done':
+    case 'step-done': {
+      const { finished } = progress.steps.get(event.step ?? '') ?? {};
+      const text = finished === undefined ? short(event.evidence) : [finished, event.remark ?? []].flat().join(', ');
+      return { ...set('done', text), stepsDone: progress.stepsDone + 1 };
+    }
     case 'step-skipped':
       return { ...set('done', short(event.evidence)), stepsDone: progress.stepsDone + 1 };
     case 'step-failed':
@@ -101,8 +108,8 @@ export function withoutPrefix(text: string, node: string | undefined): string {
 
 function withStep(progress: Progress, event: RunEvent, state: StepProgress['state'], text: string): Progress {
   const { step: id = '', node, time } = event;
-  const { step, wordings, since = state === 'blocked' ? undefined : time } = progress.steps.get(id) ?? {};
-  const now = { row: node ?? CLUSTER_ROW, state, text: withoutPrefix(text, node), step, wordings, since, until: time };
+  const { step, wordings, finished, since = state === 'blocked' ? undefined : time } = progress.steps.get(id) ?? {};
+  const now = { row: node ?? CLUSTER_ROW, state, text: withoutPrefix(text, node), step, wordings, finished, since, until: time };
   return {
     ...progress,
     steps: new Map(progress.steps).set(id, now),
@@ -121,9 +128,18 @@ function withPlan(progress: Progress, plan: Plan, time: number): Progress {
   for (const step of plan.steps) {
     const wordings = ofNodes.get(step.node ?? '');
     const since = progress.steps.get(step.id)?.since;
-    steps.set(step.id, { row: step.node ?? CLUSTER_ROW, state: 'waiting', text: '', step, wordings, since });
+    const finished = finishedText(step, cluster, nodes.find(({ node }) => node === step.node));
+    steps.set(step.id, { row: step.node ?? CLUSTER_ROW, state: 'waiting', text: '', step, wordings, finished, since });
   }
   const estimateMs =
     plan.steps.length === 0 ? progress.estimateMs : time - (progress.beganAt ?? time) + plan.estimateMs;
   return { ...progress, steps, stepsAll: progress.stepsDone + plan.steps.length, estimateMs };
+}
+
+function finishedText(step: Step, cluster: Cluster | undefined, seen: NodeObservation | undefined): string | undefined {
+  const { finished } = outcomeOf(step);
+  if (finished?.includes('SETTINGS') !== true) return finished;
+
+  const count = changedSettingCount(step, cluster, seen);
+  return finished.replace('SETTINGS', count === 0 ? 'config' : counted(count, 'setting'));
 }

@@ -1,41 +1,36 @@
 /** Formats run events as text. */
 import { renderDuration } from '../../base/duration.ts';
 import type { Condition } from '../../health/condition.ts';
-import { kindOf, withoutNodeName, type RunEvent } from '../../lifecycle/core/index.ts';
+import type { RunEvent } from '../../lifecycle/core/index.ts';
 import { conditionText } from './conditions.ts';
 import { sizeOf } from './plan-view-input.ts';
 import { ACCEPTED, withoutPrefix, type Progress } from './progress.ts';
-import { withShortSettings } from './short-settings.ts';
 
-/** True if the event is worth showing to the user. `progress` must already include the event. */
-export function isWorthShowing(event: RunEvent, { steps }: Progress): boolean {
+/** True if the event gets a line without `--verbose`: something is finished, has failed, or needs attention. */
+export function isWorthShowing(event: RunEvent): boolean {
   switch (event.kind) {
-    case 'step-started': {
-      const step = steps.get(event.step ?? '')?.step;
-      return step === undefined || kindOf(step).action !== undefined;
-    }
     case 'step-progress':
-      return event.message !== ACCEPTED;
+      return event.message !== ACCEPTED && event.isDetail !== true;
     case 'condition':
       return event.condition.isLasting === true;
     default:
-      return !['plan', 'step-waiting', 'step-skipped', 'step-blocked'].includes(event.kind);
+      return !['plan', 'step-started', 'step-waiting', 'step-skipped', 'step-blocked'].includes(event.kind);
   }
 }
 
+/** `progress` must already include the event. */
 export function describeEvent(event: RunEvent, { troubles, steps }: Progress, isVerbose: boolean): string | undefined {
-  const short = (text: string): string => (isVerbose ? text : withShortSettings(text, steps.get(event.step ?? '')));
   switch (event.kind) {
     case 'plan':
       return event.plan.steps.length === 0 ? undefined : sizeOf(event.plan);
     case 'step-started':
-      return isVerbose ? event.description : withoutNodeName(short(event.description), event.node);
+      return event.description;
     case 'step-waiting':
       return `waiting for ${event.what} (${renderWait(event.sinceMs, event.expectedMs)})`;
     case 'step-progress':
       return event.message === ACCEPTED ? 'the request was accepted' : event.message;
     case 'step-done':
-      return `done: ${short(event.evidence)}`;
+      return isVerbose ? `done: ${event.evidence}` : (steps.get(event.step ?? '')?.text ?? event.evidence);
     case 'step-skipped':
       return `already done: ${event.evidence}`;
     case 'step-replanned':

@@ -12,6 +12,9 @@ export interface BoardRow {
   readonly ms?: number | undefined;
 }
 
+/** A finished row keeps its last results. */
+const MAX_RESULTS = 2;
+
 /** Sort order of step states, most important first. */
 export const RANKS = { failed: 0, working: 1, blocked: 2, waiting: 3, done: 4 } as const;
 
@@ -58,14 +61,20 @@ function rowOf(progress: Progress, steps: readonly StepProgress[]): Pick<BoardRo
   const [current] = steps.toSorted(
     (left, right) => RANKS[left.state] - RANKS[right.state] || (right.until ?? 0) - (left.until ?? 0),
   );
-  if (current === undefined || current.state === 'done') {
-    // List the actions instead of the last step's evidence, which may be stale (for example, "waits for its CNI").
-    const did = new Set(steps.flatMap(({ step }) => (step === undefined ? [] : shownActions(step))));
-    return { state: 'done', text: did.size === 0 ? 'done' : `done: ${[...did].join(', ')}` };
-  }
+  if (current === undefined || current.state === 'done') return { state: 'done', text: doneText(steps) };
   if (current.state !== 'waiting') return current;
   if (progress.isOver) return { state: 'blocked', text: current.text || 'not run' };
   return { state: 'waiting', text: current.text || waitText(progress, current) };
+}
+
+/** What the steps that the plan has shown for this row have achieved. The evidence of a mere wait may be stale, such as "waits for its CNI". */
+function doneText(steps: readonly StepProgress[]): string {
+  const shown = steps.filter(({ step, finished }) => {
+    if (step === undefined) return false;
+    return shownActions(step).length > 0 || (finished !== undefined && step.node !== undefined);
+  });
+
+  return [...new Set(shown.map(({ text }) => text))].slice(-MAX_RESULTS).join('; ') || 'done';
 }
 
 function waitText({ steps }: Progress, { step }: StepProgress): string {

@@ -1,10 +1,11 @@
 /** Words the settings in a run's lines as the user wrote them, and shortens their lists, since the plan has shown them. */
 import { counted } from '../../base/plural.ts';
 import { changeText, needText } from '../../lifecycle/config/index.ts';
-import { outcomeOf, type Step } from '../../lifecycle/core/index.ts';
+import { outcomeOf, sends, type Step } from '../../lifecycle/core/index.ts';
 import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
 import { asWritten } from '../../observe/machine-config/as-written.ts';
 import type { Cluster } from '../../spec/model.ts';
+import { actsOn, plainName } from './setting-diff.ts';
 
 const MAX_LIST_LENGTH = 100;
 
@@ -14,6 +15,16 @@ export type Wordings = ReadonlyMap<string, readonly string[]>;
 export function wordingsOf(cluster: Cluster, { node, facts }: NodeObservation): Wordings {
   const differences = valueOf(facts.config)?.differences ?? [];
   return new Map(differences.map((one) => [changeText(one), asWritten(cluster, node, one).map(changeText)]));
+}
+
+/** How many settings a step changes, as its plan has counted them. Those that the node only stores do not count. */
+export function changedSettingCount(step: Step, cluster: Cluster | undefined, seen: NodeObservation | undefined): number {
+  const sent = ((seen && valueOf(seen.facts.config))?.differences ?? []).filter((one) => sends(step, one));
+  if (cluster === undefined || seen === undefined || sent.length === 0) return outcomeOf(step).settings?.length ?? 0;
+
+  const spec = cluster.nodes.find(({ name }) => name === seen.node);
+  const acting = sent.filter((one) => actsOn(spec, one));
+  return new Set(acting.flatMap((one) => asWritten(cluster, seen.node, one)).map(plainName)).size;
 }
 
 export function reworded(text: string, wordings: Wordings | undefined): string {

@@ -7,6 +7,15 @@ export async function warnOfConcurrentRun(
   context: IchorContext,
   lifecycle: Pick<Lifecycle, 'otherRun'>,
 ): Promise<void> {
-  const run = await lifecycle.otherRun(context.signal);
-  if (run !== undefined) say(context, `Another run is changing this cluster: ${run}.`);
+  for (const line of await concurrentRunLines(context, lifecycle)) say(context, line);
+}
+
+/** Empty if no other run is known. */
+export async function concurrentRunLines(
+  { signal }: IchorContext,
+  lifecycle: Pick<Lifecycle, 'otherRun'>,
+): Promise<readonly string[]> {
+  const run = await lifecycle.otherRun(signal);
+
+  return run === undefined ? [] : [`Another run is changing this cluster: ${run}.`];
 }

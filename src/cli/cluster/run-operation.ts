@@ -7,6 +7,9 @@ import {
   barringFindings,
   isStopped,
   approvalWarning,
+  confirmText,
+  consentsToCopy,
+  openConsentTokens,
   type NodeDrill,
   type Operation,
   type Plan,
@@ -17,7 +20,7 @@ import { withDeferredWarnings, exitOnErrors, requireClusterAndWarn } from '../cl
 import type { OperationFlags, RebootingFlags } from '../commands/operation.ts';
 import type { IchorContext } from '../context.ts';
 import { Exit } from '../failure.ts';
-import { print, printJson, printProse, say, stderrColours } from '../output.ts';
+import { print, printJson, say, stderrColours } from '../output.ts';
 import { renderDrill } from '../terminal/drill.ts';
 import { renderSuggestedCommand } from '../terminal/line-to-copy.ts';
 import { renderWarningCount } from '../terminal/plan.ts';
@@ -26,12 +29,12 @@ import { createRunView, type RunView } from '../terminal/run-view.ts';
 import { openEnvironment } from '../world.ts';
 import { createYesNoPrompt, askToRun, askYesOrNo, canAsk } from './approval.ts';
 import { RunDoctor } from './ask-doctor.ts';
+import { withClosingWords } from './closing-words.ts';
 import {
   countUnprintedWarnings,
-  withoutPrintedRefusal,
   createPlanPrinter,
-  planText,
-  printPlanFindings,
+  printPreview,
+  printWaitingWarnings,
   type ShownPlan,
 } from './show-plan.ts';
 import { ConsentQuestions } from './consent-questions.ts';
@@ -82,11 +85,14 @@ export async function runOperation(
     view.sink(event);
     doctor?.follow(event);
   };
-  const request = { ...createPrompts(context, flags, view, { ...options, planContext }), ...options.request };
+  let shown: ShownPlan | undefined;
+  const onShown = (plan: ShownPlan): void => void (shown = plan);
+  const request = { ...createPrompts(context, flags, view, { ...options, planContext, onShown }), ...options.request };
   const result = await operate({ ...context, say: view.say }, { ...target, sink }, operation, request).finally(
     async () => {
       await doctor?.stop();
       view.close();
+      printWaitingWarnings(context);
     },
   );
   if (result.exit === 3 || result.exit === 5) await doctor?.reportCauses(context.signal);
@@ -99,7 +105,7 @@ export async function runOperation(
   else if (flags.output === 'text')
     say(
       context,
-      renderEnding(withoutPrintedRefusal(result), {
+      renderEnding(withClosingWords(result, { shown, lacksApproval: request.approve !== undefined && request.askConsent === undefined }), {
         colours: stderrColours(context),
         nodes: view.progress().nodes,
         flags: sameFlags(flags),
@@ -120,7 +126,10 @@ function createPrompts(
   context: IchorContext,
   flags: OperationFlags,
   view: RunView,
-  options: RunOperationOptions & { readonly planContext: Pick<ShownPlan, 'cluster' | 'goal'> },
+  options: RunOperationOptions & {
+    readonly planContext: Pick<ShownPlan, 'cluster' | 'goal'>;
+    readonly onShown: (shown: ShownPlan) => void;
+  },
 ): OperateRequest {
   const show = createPlanPrinter(context, flags);
   const { withoutTerminal = 'Add --yes, or preview the plan with --dry-run.' } = options;
@@ -133,21 +142,24 @@ function createPrompts(
   const willAsk = isAsking && options.request?.expected === undefined;
   const questions = new ConsentQuestions(context, options.planContext.cluster.name);
   const onPlan: OperateRequest['onPlan'] = (plan, note, observation) => {
-    questions.noteShown(plan);
+    const shown = { ...options.planContext, plan, note, observation, willAsk };
+    // Without the plan's table of erased data, the question has to name that data.
+    questions.noteShown(shown, flags.output === 'text');
     if (flags.output !== 'text') return;
+
     const release = view.hold();
-    show({ ...options.planContext, plan, note, observation, willAsk });
+    show(shown);
+    options.onShown(shown);
     release();
   };
   // A plan passed with `--plan` counts as approved.
   const isApproved = flags.yes || options.request?.expected !== undefined;
   const approve = async (plan: Plan): Promise<boolean> => {
-    // The question for a consent has not had this warning.
-    const warning = approvalWarning(plan);
-    return (
-      (questions.isApproved && warning === undefined) ||
-      withViewPaused(() => askToRun(context, withoutTerminal, warning))
-    );
+    if (questions.isApproved) return true;
+
+    const tokens = consentsToCopy(openConsentTokens(plan));
+    const instead = tokens.length === 0 ? withoutTerminal : `To run all of it, add ${confirmText(tokens, '--yes')}.`;
+    return withViewPaused(() => askToRun(context, instead, approvalWarning(plan)));
   };
   const approval = isApproved ? { onPlan } : { onPlan, approve };
   if (!isAsking) return approval;
@@ -173,13 +185,7 @@ function printDryRun(
   const isRefused = isStopped(plan) || (plan.steps.length === 0 && barringFindings(plan).length > 0);
   if (flags.output === 'json') printJson(context, { plan, ...optional(noteKey, note) });
   else {
-    printPlanFindings(context, shown);
-    printProse(
-      context,
-      plan.steps.length === 0 && !isRefused
-        ? 'Nothing to do.'
-        : planText(context, context.process.stdout, flags, shown),
-    );
+    printPreview(context, flags, shown, { text: plan.steps.length === 0 && !isRefused ? 'Nothing to do.' : undefined });
     const line = context.words && renderSuggestedCommand(context.words, plan);
     if (line !== undefined) print(context, `\n${line}`);
   }

@@ -1,15 +1,16 @@
-/** Prints a plan for a person, with its findings above it. */
+/** The one place that lays out a plan for a person: first the plan, then its notes as one list. A question or a last hint may follow. */
 import { withoutAskedFlags } from '../../app/views/asked-consents.ts';
-import { GivenConsents, refusalOf, refusalUnderPods, type Plan, type RunResult } from '../../lifecycle/core/index.ts';
-import type { IchorContext, OutputStream } from '../context.ts';
-import { columnsOf, stdoutColours, say, stderrColours } from '../output.ts';
-import { groupFindings, renderShortFindings } from '../terminal/findings.ts';
-import type { PlanScreen } from '../terminal/plan-screen.ts';
-import { findingsNotShownInPlan, renderPlan } from '../terminal/plan.ts';
+import { notesOf } from '../../app/views/plan-notes.ts';
+import { GivenConsents, refusalOf, type Plan } from '../../lifecycle/core/index.ts';
 import { RULES } from '../../reference/rules/rules.ts';
 import { fileFindings } from '../../render/configured.ts';
 import { isAmong, type Finding } from '../../spec/finding.ts';
 import type { Cluster } from '../../spec/model.ts';
+import type { IchorContext, OutputStream } from '../context.ts';
+import { columnsOf, printProse, say, stderrColours, stdoutColours } from '../output.ts';
+import { groupFindings } from '../terminal/findings.ts';
+import type { PlanScreen } from '../terminal/plan-screen.ts';
+import { renderNotes, renderPlan } from '../terminal/plan.ts';
 
 export type ShownPlan = Omit<PlanScreen, 'colours' | 'columns' | 'confirmed' | 'isVerbose'>;
 
@@ -18,8 +19,59 @@ export interface PlanViewFlags {
   readonly verbose?: boolean;
 }
 
+interface Preview {
+  /** Takes the place of the plan's own text. */
+  readonly text?: string | undefined;
+  /** Paragraphs that belong to the plan. */
+  readonly more?: readonly string[];
+  /** Lines that follow the notes, such as the cluster's first fault. */
+  readonly remarks?: readonly string[];
+}
+
+/** Prints a plan that is not about to run. The plan goes to stdout, and its notes to stderr. */
+export function printPreview(
+  context: IchorContext,
+  flags: PlanViewFlags,
+  shown: ShownPlan,
+  { text, more = [], remarks = [] }: Preview = {},
+): void {
+  printProse(context, [text ?? planText(context, context.process.stdout, flags, shown), ...more].join('\n\n'));
+
+  const after = [notesText(context, takeNotes(context, shown)) ?? [], remarks].flat();
+  if (after.length > 0) say(context, `\n${after.join('\n')}`);
+}
+
+/** Returns a function that prints the plans of a run. It prints no plan twice in a row, and no note twice. */
+export function createPlanPrinter(context: IchorContext, flags: PlanViewFlags): (shown: ShownPlan) => void {
+  let last: string | undefined;
+  const noted: Finding[] = [];
+
+  return (given) => {
+    const shown = given.willAsk === true ? { ...given, plan: withoutAskedFlags(given.plan) } : given;
+    const text = planText(context, context.process.stderr, flags, shown);
+    if (text === last) return;
+
+    const notes = takeNotes(context, shown).filter(
+      (one) => one.stops !== undefined || !noted.some((other) => isSame(one, other) && one.node === other.node),
+    );
+    noted.push(...notes);
+
+    // The notes say why none of these steps will run.
+    const isRefused = shown.plan.steps.length > 0 && refusalOf(shown.plan) !== undefined;
+    const parts = [isRefused ? [] : text, notesText(context, notes) ?? []].flat();
+    say(context, `${last === undefined ? '' : '\n'}${parts.join('\n\n')}\n\n`);
+    last = text;
+  };
+}
+
+/** Prints the file's warnings that have waited for a plan, if none came. */
+export function printWaitingWarnings(context: IchorContext): void {
+  const text = notesText(context, context.fileWarnings?.waiting.splice(0) ?? []);
+  if (text !== undefined) say(context, text);
+}
+
 /** Renders the plan with the stream's width and colours. */
-export function planText(context: IchorContext, stream: OutputStream, flags: PlanViewFlags, shown: ShownPlan): string {
+function planText(context: IchorContext, stream: OutputStream, flags: PlanViewFlags, shown: ShownPlan): string {
   return renderPlan({
     ...shown,
     // Redact before the layout, which may wrap a line within a secret.
@@ -32,13 +84,29 @@ export function planText(context: IchorContext, stream: OutputStream, flags: Pla
   });
 }
 
+function notesText(context: IchorContext, notes: readonly Finding[]): string | undefined {
+  return renderNotes(context.redactor.redactJson(notes), {
+    colours: stderrColours(context),
+    columns: columnsOf(context.process.stderr),
+  });
+}
+
+/** The plan's notes, and the file's warnings that have waited for them. Those wait no longer. */
+function takeNotes({ fileWarnings }: IchorContext, shown: ShownPlan): readonly Finding[] {
+  const printed = fileWarnings?.found.filter(fileWarnings.isPrinted) ?? [];
+  const ofPlan = notesOf(shown).filter((one) => one.stops !== undefined || !isIn(one, printed));
+  const waiting = fileWarnings?.waiting.splice(0).filter((one) => !isIn(one, ofPlan)) ?? [];
+
+  return [...ofPlan.map((one) => asInCheck(one, shown.cluster)), ...waiting];
+}
+
 /** Counts the file's warnings that only `check` prints, as `check` counts them. */
 export function countUnprintedWarnings(
   { fileWarnings }: IchorContext,
   plan: Pick<Plan, 'findings'>,
 ): { readonly warnings: number; readonly hasPrintedWarnings: boolean } {
   const groups = groupFindings(fileWarnings?.found ?? []);
-  const isPrinted = (one: Finding): boolean => fileWarnings?.printsAtOnce(one) === true || isIn(one, plan.findings);
+  const isPrinted = (one: Finding): boolean => fileWarnings?.isPrinted(one) === true || isIn(one, plan.findings);
   const warnings = groups.filter((group) => !group.some(isPrinted)).length;
   return { warnings, hasPrintedWarnings: warnings < groups.length };
 }
@@ -51,46 +119,11 @@ function isSame(left: Finding, right: Finding): boolean {
   return left.rule === right.rule && left.message === right.message;
 }
 
-export function printPlanFindings(context: IchorContext, { plan, cluster }: Pick<ShownPlan, 'plan' | 'cluster'>): void {
-  const { found = [], printsAtOnce = () => false } = context.fileWarnings ?? {};
-  const printed = found.filter(printsAtOnce);
-  const all = findingsNotShownInPlan(plan).filter((one) => one.stops !== undefined || !isIn(one, printed));
-  const ofFile = all.filter(({ rule }) => RULES.get(rule)?.about === 'file');
-  const findings = [...all.filter((one) => !ofFile.includes(one)), ...ofFile.map((one) => asInCheck(one, cluster))];
-  if (findings.length > 0) say(context, renderShortFindings(findings, stderrColours(context)));
-}
-
 /** A plan has the file's notices about its steps as warnings. A person reads them under the name that `check` gives them. */
 function asInCheck(finding: Finding, cluster: Cluster): Finding {
-  if (finding.severity !== 'warning' || finding.stops !== undefined) return finding;
+  const { severity, stops, rule } = finding;
+  if (severity !== 'warning' || stops !== undefined || RULES.get(rule)?.about !== 'file') return finding;
+
   const isNotice = fileFindings(cluster).some((one) => one.severity === 'notice' && isSame(one, finding));
   return isNotice ? { ...finding, severity: 'notice' } : finding;
-}
-
-/** Shortens the result of a run that the plan's findings have stopped, since they were just printed with their hints. */
-export function withoutPrintedRefusal(result: RunResult): RunResult {
-  const { plan, message } = result;
-  if (plan === undefined || (refusalOf(plan) ?? refusalUnderPods(plan.steps))?.message !== message) return result;
-  const printed = findingsNotShownInPlan(plan);
-  if (plan.findings.some((one) => one.stops !== undefined && !printed.includes(one))) return result;
-  const { hint: _, ...rest } = result;
-  return {
-    ...rest,
-    message: `${/^a step (would fail|is unsafe)/.exec(message)?.[0] ?? 'a step would be refused'}, as reported above`,
-  };
-}
-
-/** Returns a function that prints a plan, unless it is identical to the previous one. */
-export function createPlanPrinter(context: IchorContext, flags: PlanViewFlags): (shown: ShownPlan) => void {
-  let last: string | undefined;
-  return (given) => {
-    const shown = given.willAsk === true ? { ...given, plan: withoutAskedFlags(given.plan) } : given;
-    const text = planText(context, context.process.stderr, flags, shown);
-    if (text === last) return;
-    printPlanFindings(context, shown);
-    // The findings say why none of these steps will run.
-    if (shown.plan.steps.length > 0 && refusalOf(shown.plan) !== undefined) return;
-    say(context, `${last === undefined ? '' : '\n'}${text}\n\n`);
-    last = text;
-  };
 }

@@ -9,12 +9,13 @@ import { isOff } from '../../lifecycle/vms/index.ts';
 import type { NodeObservation, Observation } from '../../observe/facts/observation.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import { withDeferredWarnings, exitOnErrors, requireClusterAndWarn } from '../cluster-file.ts';
-import { warnOfFirstCause } from '../cluster/first-cause.ts';
-import { warnOfConcurrentRun } from '../cluster/other-run.ts';
-import { planText, printPlanFindings } from '../cluster/show-plan.ts';
+import { firstCauseLines } from '../cluster/first-cause.ts';
+import { concurrentRunLines } from '../cluster/other-run.ts';
+import { renderAllConsents } from '../terminal/plan.ts';
+import { printPreview, printWaitingWarnings } from '../cluster/show-plan.ts';
 import type { IchorContext } from '../context.ts';
 import { Exit } from '../failure.ts';
-import { stdoutColours, print, printJson, printProse, say, stderrColours, writeJsonFile } from '../output.ts';
+import { stdoutColours, print, printJson, say, stderrColours, writeJsonFile } from '../output.ts';
 import { renderDisks } from '../terminal/disks.ts';
 import { renderShortFindings } from '../terminal/findings.ts';
 import { renderFirstBoot } from '../terminal/first-boot.ts';
@@ -38,7 +39,6 @@ export async function runPlan(this: IchorContext, flags: PlanFlags): Promise<voi
   const environment = openEnvironment(context, flags);
   const isThrowaway = !hasBundle(context, cluster);
   if (isThrowaway && flags.out !== undefined) throw planWithoutSecrets(cluster);
-  if (isThrowaway) warnOfTemporarySecrets(context, cluster);
   const bundle = await (isThrowaway ? throwawayBundle(context, cluster.talos) : openBundle(context, cluster));
   const early = new EarlyNodes(context, cluster, environment.clock);
   const lifecycle = await openLifecycle(early.context, {
@@ -60,10 +60,14 @@ export async function runPlan(this: IchorContext, flags: PlanFlags): Promise<voi
       .plan(flags.node === undefined ? {} : { nodes }, context.signal)
       .finally(() => early.end());
     if (flags.out !== undefined) await writeJsonFile(context, flags.out, plan);
-    await warnOfConcurrentRun(context, lifecycle);
-    await warnOfFirstCause(context, lifecycle, { observation, plan });
-    printPlan(context, flags, { cluster, selected, observation, plan, secrets: isThrowaway ? 'throwaway' : 'bundle' });
+
+    const remarks = isThrowaway ? [temporarySecretsText(cluster)] : [];
+    remarks.push(...(await concurrentRunLines(context, lifecycle)));
+    remarks.push(...(await firstCauseLines(context, lifecycle, { observation, plan })));
+    const secrets = isThrowaway ? 'throwaway' : 'bundle';
+    printPlan(context, flags, { cluster, selected, observation, plan, secrets, remarks });
   } finally {
+    printWaitingWarnings(context);
     await lifecycle.close();
   }
 }
@@ -76,14 +80,19 @@ export interface PlanReport {
   readonly secrets: 'bundle' | 'throwaway' | 'not compared';
   /** Paths of secret fields that were not compared. */
   readonly notCompared?: readonly string[];
+  /** Lines that follow the plan's notes. */
+  readonly remarks?: readonly string[];
 }
 
 /** Prints the plan, and exits with the matching code. */
 export function printPlan(context: IchorContext, flags: PlanFlags, made: PlanReport): void {
   const { output, verbose } = flags;
-  const { cluster, selected, observation, plan, secrets, notCompared } = made;
-  if (output === 'text') printPlanFindings(context, made);
-  else if (plan.findings.length > 0) say(context, renderShortFindings(plan.findings, stderrColours(context)));
+  const { cluster, selected, observation, plan, secrets, notCompared, remarks = [] } = made;
+  if (output !== 'text') {
+    for (const line of remarks) say(context, line);
+    if (plan.findings.length > 0) say(context, renderShortFindings(plan.findings, stderrColours(context)));
+  }
+
   const images = imageDifferences(cluster, selected, observation);
   const describe = (step: Step): string => {
     const seen = observation.nodes.find(({ node }) => node === step.node);
@@ -96,13 +105,15 @@ export function printPlan(context: IchorContext, flags: PlanFlags, made: PlanRep
     print(context, [renderPlanMarkdown(context.redactor.redactJson(plan), describe), ...left].join('\n\n'));
   else {
     const colours = stdoutColours(context);
-    const parts = [
-      planText(context, context.process.stdout, flags, { ...made, isPartial: selected.length < cluster.nodes.length }),
+    const more = [
       renderDisks(selected, { observation, plan, isBrief: !verbose }, colours) ?? [],
       renderFirstBoot(selected, nodesAwaitingManualBoot(plan), colours) ?? [],
       ...left,
     ].flat();
-    printProse(context, parts.join('\n\n'));
+    printPreview(context, flags, { ...made, isPartial: selected.length < cluster.nodes.length }, { more, remarks });
+
+    const consents = renderAllConsents(made);
+    if (consents !== undefined) print(context, `\n${consents}`);
   }
   const code = planExitCode(plan, observation, images.length > 0);
   if (code !== 0) throw new Exit(code);
@@ -132,11 +143,8 @@ function planWithoutSecrets(cluster: Cluster): IchorError {
   );
 }
 
-function warnOfTemporarySecrets(context: IchorContext, cluster: Cluster): void {
-  say(
-    context,
-    `${cluster.secrets} does not exist yet; this plan uses temporary secrets. Machines that already run a config are treated as members of another cluster.`,
-  );
+function temporarySecretsText(cluster: Cluster): string {
+  return `${cluster.secrets} does not exist yet; this plan uses temporary secrets. Machines that already run a config are treated as members of another cluster.`;
 }
 
 /** Machines that a person must boot. Excludes the VMs that Ichor creates, since it starts those itself. */

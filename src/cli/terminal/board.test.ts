@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import type { EventBody, RunEvent } from '../../lifecycle/core/engine/event.ts';
 import { renderBoard } from './board.ts';
 import { EMPTY_PROGRESS, advance } from '../../app/views/progress.ts';
-import { renderEventLine } from './run-log.ts';
+import { RunLog } from './run-log.ts';
 import { mergeSimilarRows } from '../../app/views/run-rows.ts';
 
 const colours = pc.createColors(false);
@@ -100,7 +100,7 @@ describe('progress of a run', () => {
 
   it('a log line names its node once, and an accepted call is not logged', () => {
     const lineOf = (message: string) =>
-      renderEventLine(event(1000, { kind: 'step-progress', message }, 'w-1'), play([start]));
+      new RunLog().lineOf(event(1000, { kind: 'step-progress', message }, 'w-1'), play([start]));
 
     expect(lineOf('w-1: 1 pod has to go')).toBe('[       0 s] w-1: 1 pod has to go');
     expect(lineOf('accepted')).toBeUndefined();
@@ -136,7 +136,7 @@ describe('progress of a run', () => {
       'cp-2',
     );
 
-    expect(renderEventLine(failure, play([start]))).toBe(
+    expect(new RunLog().lineOf(failure, play([start]))).toBe(
       '[1 min 00 s] cp-2: FAILED: no answer within 15 min — look at the console',
     );
   });

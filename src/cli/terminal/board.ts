@@ -25,7 +25,8 @@ export function renderBoard(progress: Progress, view: View): readonly string[] {
   if (progress.beganAt === undefined) return [];
   const room = Math.max(1, view.rows - 2);
   const footer = view.colours.dim(renderTally(progress, view.now).slice(0, view.columns - 1));
-  const rows = boardRows(progress, view.now);
+  // The reason of a failure is printed above the board.
+  const rows = boardRows(progress, view.now).map((row) => (row.state === 'failed' ? { ...row, text: 'failed' } : row));
   const each = layOut(rows, view).flat();
   if (each.length <= room) return [...each, footer];
   const ranked = mergeSimilarRows(rows).toSorted((left, right) => RANKS[left.state] - RANKS[right.state]);

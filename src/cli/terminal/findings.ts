@@ -64,20 +64,32 @@ export function renderShortFindings(findings: readonly Finding[], colours: Colou
   return renderShort(mergeAcrossNodes(findings), colours);
 }
 
+/** The items of a list of notes. A notice needs no label there. */
+export function renderNoteList(findings: readonly Finding[], colours: Colours): readonly string[] {
+  return withoutRepeats(mergeAcrossNodes(findings)).map((finding) => {
+    const [first, ...rest] = renderFinding(finding, colours, { labelsNotices: false }).trimEnd().split('\n');
+
+    return [`  - ${first}`, ...rest.map((line) => `  ${line}`)].join('\n');
+  });
+}
+
 function renderShort(findings: readonly Finding[], colours: Colours): string {
-  return findings
-    .map((finding, index) => {
-      if (finding.severity === 'error') return renderFinding(finding, colours);
-      const { frame: _, hint, stops, ...short } = finding;
-      const next = findings[index + 1];
-      const sharesHint = next !== undefined && next.hint === hint && next.severity !== 'error';
-      const sharesStop = sharesHint && next.rule === finding.rule && next.stops !== undefined;
-      return renderFinding(
-        { ...short, ...(!sharesHint && optional('hint', hint)), ...(!sharesStop && optional('stops', stops)) },
-        colours,
-      );
-    })
+  return withoutRepeats(findings)
+    .map((finding) => renderFinding(finding, colours))
     .join('');
+}
+
+/** Takes the source excerpt from all but errors, and a hint or a stop from a finding that shares it with the next. */
+function withoutRepeats(findings: readonly Finding[]): readonly Finding[] {
+  return findings.map((finding, index) => {
+    if (finding.severity === 'error') return finding;
+
+    const { frame: _, hint, stops, ...short } = finding;
+    const next = findings[index + 1];
+    const sharesHint = next !== undefined && next.hint === hint && next.severity !== 'error';
+    const sharesStop = sharesHint && next.rule === finding.rule && next.stops !== undefined;
+    return { ...short, ...(!sharesHint && optional('hint', hint)), ...(!sharesStop && optional('stops', stops)) };
+  });
 }
 
 /** Shows at most `perRule` warnings per rule, so that output stays readable for large clusters. `check` shows all. */
@@ -94,11 +106,12 @@ export function abridgeFindings(findings: readonly Finding[], perRule: number, c
   return `${renderShort(shown, colours)}${rest}`;
 }
 
-function renderFinding(finding: Finding, colours: Colours): string {
+function renderFinding(finding: Finding, colours: Colours, { labelsNotices = true } = {}): string {
   const paint = { error: colours.red, warning: colours.yellow, notice: colours.cyan }[finding.severity];
   const place =
     finding.where === undefined ? '' : `${finding.where.file}:${finding.where.line}:${finding.where.column}: `;
-  const lines = [`${place}${paint(finding.severity)}: ${finding.message} ${colours.dim(`[${finding.rule}]`)}`];
+  const label = finding.severity === 'notice' && !labelsNotices ? '' : `${paint(finding.severity)}: `;
+  const lines = [`${place}${label}${finding.message} ${colours.dim(`[${finding.rule}]`)}`];
   if (finding.frame !== undefined) lines.push(indent(finding.frame.trimEnd()));
   if (finding.hint !== undefined) lines.push(`  ${colours.bold('hint')}: ${finding.hint}`);
   if (finding.accepted !== undefined) lines.push(`  ${colours.bold('accepted')}: ${finding.accepted}`);

@@ -1,8 +1,8 @@
 /** Builds the command that a dry run suggests for running its plan. */
 import { groupBy } from '../../base/node-names.ts';
 import { shellWord } from '../../base/shell-word.ts';
-import { consentTokens, type Plan } from '../../lifecycle/core/index.ts';
-import { findingsNotShownInPlan } from './plan.ts';
+import { consentsToCopy, consentTokens, isStopped, openConsentTokens, type Plan } from '../../lifecycle/core/index.ts';
+import { isRefusedAnyway } from './plan.ts';
 import { isRisk } from '../../app/views/plan-risks.ts';
 
 /**
@@ -10,17 +10,17 @@ import { isRisk } from '../../app/views/plan-risks.ts';
  * refused even with consents. If a consent would let the run break a node, the safe way takes the place of the command.
  */
 export function renderSuggestedCommand(words: readonly string[], plan: Plan): string | undefined {
-  if (plan.steps.length === 0 || findingsNotShownInPlan(plan).some(({ rule }) => rule === 'would-be-refused'))
-    return undefined;
+  if (plan.steps.length === 0 || isStopped(plan) || isRefusedAnyway(plan)) return undefined;
   const missing = (plan.consents ?? []).filter(({ need, givenAs }) => need !== 'optional' && givenAs === undefined);
   const harmful = missing.filter(({ loss }) => plan.findings.some((one) => isRisk(one) && one.message === loss));
   if (harmful.length > 0)
     return ['This plan may leave the node broken.', ...new Set(harmful.flatMap(({ hint }) => hint ?? []))].join('\n');
   const end = words.includes('--') ? words.indexOf('--') : words.length;
+  const tokens = consentsToCopy(openConsentTokens(plan));
   const line = [
     ...words.slice(0, end).filter((word) => !/^(--dry-run|--dryRun|--yes|-y)(=|$)/.test(word)),
     '--yes',
-    ...(missing.length === 0 ? [] : ['--confirm', consentTokens(missing).join(',')]),
+    ...(tokens.length === 0 ? [] : ['--confirm', tokens.join(',')]),
     ...words.slice(end),
   ];
   const hints = [...groupBy(missing, ({ hint }) => hint)].flatMap(([hint, alike]) =>

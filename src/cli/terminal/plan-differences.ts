@@ -1,12 +1,11 @@
 /** Formats the changes that a plan omits: remaining differences, steps that await a maintenance window, and settings that the file never had. */
 import { imageDifferences } from '../../app/views/images.ts';
-import { settingText } from '../../app/views/plan-settings.ts';
+import { actsOn, settingDiffs } from '../../app/views/setting-diff.ts';
 import { namesIn } from '../../app/views/plan-view-input.ts';
 import { withoutPrefix } from '../../app/views/progress.ts';
 import { groupBy } from '../../base/node-names.ts';
 import { INSTALL_ONLY, TAINTS_IN_EFFECT } from '../../lifecycle/apply/index.ts';
-import { barringFindings, kindOf, pendingDifferences, type NodeDifference } from '../../lifecycle/core/index.ts';
-import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
+import { barringFindings, confirmText, consentToken, kindOf, pendingDifferences, type NodeDifference } from '../../lifecycle/core/index.ts';
 import { renderOutcomes, type PlanScreen } from './plan-screen.ts';
 import { asWritten } from '../../observe/machine-config/as-written.ts';
 import { effectText } from '../../talos/settings/effect.ts';
@@ -15,23 +14,43 @@ import { INSTALLER_IMAGE } from '../../talos/settings/rows/storage.ts';
 
 /** Paragraphs about differences that this plan leaves in place. */
 export function renderPending(screen: PlanScreen): readonly string[] {
-  const textOf = ({ node, differences, why }: NodeDifference): string => {
-    const lines = differences.some(isOfImage)
-      ? imageLines(screen, node, differences)
-      : differences.flatMap((one) => asWritten(screen.cluster, node, one)).map((one) => differenceLine(screen, one));
-    return [
-      `: ${repeatsError(screen, node, why) ? 'see the error above' : why}`,
-      ...lines.map((line) => `  ${line}`),
-    ].join('\n');
-  };
+  const textOf = (pending: NodeDifference): string =>
+    [`: ${reasonText(screen, pending)}`, ...pendingLines(screen, pending).map((line) => `  ${line}`)].join('\n');
+
   const left = [...groupBy(pendingDifferences(screen.plan), textOf)].map(
-    ([text, alike]) =>
-      `${screen.colours.bold(`${alike[0].isNotInEffect ? 'Not in effect' : 'Not changed'} on ${namesOf(screen, alike)}`)}${text}`,
+    ([text, alike]) => `${screen.colours.bold(`${titleOf(alike[0])} on ${namesOf(screen, alike)}`)}${text}`,
   );
   return [...left, ...renderHeld(screen)];
 }
 
-/** True if the reason is an error that is printed above the plan. */
+function titleOf({ cost, isNotInEffect }: NodeDifference): string {
+  if (cost !== undefined) return 'Waiting for your consent';
+
+  return isNotInEffect ? 'Not in effect' : 'Not changed';
+}
+
+function reasonText(screen: PlanScreen, { node, why, cost, confirm = [] }: NodeDifference): string {
+  if (cost === undefined) return repeatsError(screen, node, why) ? 'see the error below' : why;
+
+  const asked = screen.willAsk === true ? (screen.plan.consents ?? []).map(consentToken) : [];
+  return confirm.every((token) => asked.includes(token)) ? cost : `${cost} (${confirmText(confirm)})`;
+}
+
+function pendingLines(screen: PlanScreen, { node, differences }: NodeDifference): readonly string[] {
+  const { cluster, observation, colours, isVerbose } = screen;
+  const specs = cluster.nodes.filter(({ name }) => name === node);
+  // Schematic ids alone do not show which extensions and kernel arguments differ.
+  const ofImage = differences.some(isOfImage) ? imageDifferences(cluster, specs, observation) : [];
+  if (ofImage.length > 0) return ofImage.flatMap(({ text }) => text);
+
+  const acting = differences.filter((one) => actsOn(specs[0], one));
+  const written = (acting.length > 0 ? acting : differences).flatMap((one) => asWritten(cluster, node, one));
+  return settingDiffs(written).map(({ text, differences: [first] }) =>
+    isVerbose === true && first?.effect !== undefined ? `${text}${colours.dim(` (${effectText(first.effect)})`)}` : text,
+  );
+}
+
+/** True if the reason is an error that is among the notes. */
 function repeatsError({ plan }: PlanScreen, node: string, why: string): boolean {
   return barringFindings(plan).some((one) => one.node === node && why.startsWith(withoutPrefix(one.message, node)));
 }
@@ -46,20 +65,6 @@ function namesOf(screen: PlanScreen, differences: readonly NodeDifference[]): st
     screen,
     differences.map(({ node }) => node),
   );
-}
-
-/** Names the differing extensions and kernel arguments, which schematic ids alone do not show. */
-function imageLines(screen: PlanScreen, node: string, differences: readonly ConfigDifference[]): readonly string[] {
-  const { cluster, observation } = screen;
-  const specs = cluster.nodes.filter(({ name }) => name === node);
-  const named = imageDifferences(cluster, specs, observation).flatMap(({ text }) => text);
-  return named.length > 0 ? named : differences.map((difference) => differenceLine(screen, difference));
-}
-
-function differenceLine({ colours, isVerbose }: PlanScreen, difference: ConfigDifference): string {
-  const { effect } = difference;
-  const hasEffect = isVerbose === true && effect !== undefined;
-  return `${settingText(difference)}${hasEffect ? colours.dim(` (${effectText(effect)})`) : ''}`;
 }
 
 function renderHeld(screen: PlanScreen): readonly string[] {
@@ -85,7 +90,9 @@ function foundSettings(screen: PlanScreen): readonly string[] {
       })
       .join('\n');
   const lists = [...groupBy(found, textOf)].map(([text, alike]) => `${namesOf(screen, alike)}:\n${text}`);
-  return found[0] === undefined ? [] : [[`No drift: ${found[0].why}.`, ...lists].join('\n')];
+  const lead =
+    'The nodes have settings that are not in the file. They stay until a node is reinstalled, or until `ichor apply --prune` removes them.';
+  return found.length === 0 ? [] : [[lead, ...lists].join('\n')];
 }
 
 /** Describes differences that have no effect. Only `--verbose` shows the stale installer of an upgrade by talosctl, and taints that the Node has. */

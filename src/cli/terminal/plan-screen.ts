@@ -1,6 +1,4 @@
 /** The outcomes and risks of a plan, laid out for a terminal. */
-import { shellWord } from '../../base/shell-word.ts';
-import { consentToken, lacksSeveralConsents, openConsentTokens } from '../../lifecycle/core/index.ts';
 import { planHeadline, outcomeRows, type OutcomeRow } from '../../app/views/plan-outcomes.ts';
 import { risksOf, type RiskRow } from '../../app/views/plan-risks.ts';
 import type { PlanViewInput } from '../../app/views/plan-view-input.ts';
@@ -55,17 +53,9 @@ export function renderRisks(screen: PlanScreen): readonly string[] {
   ];
 }
 
-/** The missing consents. Where each hint has only a part of them, one flag gives them all. */
+/** The missing consents for which no question follows. */
 export function renderOpenConsents(screen: PlanScreen): readonly string[] {
-  const { plan, willAsk } = screen;
-  const tokens = openConsentTokens(plan);
-  const isAsked =
-    willAsk === true && tokens.every((token) => plan.consents?.some((one) => consentToken(one) === token));
-  const flag = `For all of it in one run: --confirm ${tokens.map(shellWord).join(',')}`;
-  return [
-    ...renderSection(screen, 'Needs your consent', risksOf(screen).missingConsents),
-    ...(lacksSeveralConsents(plan) && !isAsked ? [flag] : []),
-  ];
+  return renderSection(screen, 'Needs your consent', risksOf(screen).missingConsents);
 }
 
 function renderSection({ columns }: PlanScreen, title: string, rows: readonly RiskRow[]): readonly string[] {

@@ -1,16 +1,18 @@
-/** Renders a plan for approval: its changes, risks and duration. */
+/** Renders the parts of a plan's screen: the plan with its changes, risks and duration, its notes, and the flag with all its consents. */
 import { emptyPlanText } from '../../app/views/plan-outcomes.ts';
-import { isRisk } from '../../app/views/plan-risks.ts';
+import { worstFirst } from '../../app/views/plan-notes.ts';
+import { shellWord } from '../../base/shell-word.ts';
+import { renderNoteList } from './findings.ts';
 import { sizeOf, timeOf } from '../../app/views/plan-view-input.ts';
 import { roughDuration } from '../../base/duration.ts';
 import { counted, plural } from '../../base/plural.ts';
-import { isStopped, refusalOf, type Plan } from '../../lifecycle/core/index.ts';
+import { consentsToCopy, isStopped, lacksSeveralConsents, openConsentTokens, refusalOf, type Plan } from '../../lifecycle/core/index.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { renderHarmless, renderPending } from './plan-differences.ts';
 import { renderHeadline, renderOpenConsents, renderOutcomes, renderRisks, type PlanScreen } from './plan-screen.ts';
 import { renderSteps } from './plan-steps.ts';
 import { wrapText } from './wrap.ts';
-import { beginsPath, laterStages, totalEstimateMs } from '../../app/views/plan-stages.ts';
+import { laterStages, totalEstimateMs } from '../../app/views/plan-stages.ts';
 
 export function renderPlan(screen: PlanScreen): string {
   const { plan, note, isVerbose, columns } = screen;
@@ -47,20 +49,33 @@ export function renderWarningCount({
   return warnings === 0 ? [] : [`${count} (\`ichor check\` shows ${plural(warnings, 'it', 'them')}).`];
 }
 
-/** The findings that `renderPlan` does not already show. */
-export function findingsNotShownInPlan(plan: Plan): readonly Finding[] {
-  const { steps, findings, consents = [] } = plan;
-  const isPath = ({ rule, severity }: Finding): boolean =>
-    rule === 'version-path' && severity === 'notice' && beginsPath(plan);
-  const isLoss = ({ rule, subject }: Finding): boolean =>
-    rule === 'would-be-refused' && consents.some(({ loss }) => loss === subject);
-  return steps.length === 0 ? findings : findings.filter((one) => !isRisk(one) && !isLoss(one) && !isPath(one));
+/** The notes that follow a plan, as one list with the worst first. Undefined if there are none. */
+export function renderNotes(findings: readonly Finding[], screen: Pick<PlanScreen, 'colours' | 'columns'>): string | undefined {
+  if (findings.length === 0) return undefined;
+
+  return wrapText(['Notes', ...renderNoteList(worstFirst(findings), screen.colours)].join('\n'), screen.columns);
+}
+
+/** One flag with all that the plan lacks. Undefined if a single row of the plan has that flag already. */
+export function renderAllConsents({ plan }: Pick<PlanScreen, 'plan'>): string | undefined {
+  const tokens = consentsToCopy(openConsentTokens(plan));
+  const kinds = new Set(tokens.map((token) => token.split(':', 1)[0]));
+  const isSpread = lacksSeveralConsents(plan) || kinds.size > 1;
+  if (!isSpread || tokens.length === 0 || isStopped(plan)) return undefined;
+
+  return `For all of it in one run: --confirm ${tokens.map(shellWord).join(',')}`;
+}
+
+/** True if a step would be refused, whatever the user consents to. */
+export function isRefusedAnyway({ findings, consents = [] }: Plan): boolean {
+  return findings.some(
+    ({ rule, subject, stops }) =>
+      rule === 'would-be-refused' && stops === undefined && !consents.some(({ loss }) => loss === subject),
+  );
 }
 
 function renderTime({ plan, cluster, isVerbose }: PlanScreen): string {
-  const isRefusal = ({ rule, stops }: Finding): boolean => rule === 'would-be-refused' && stops === undefined;
-  if (refusalOf(plan) !== undefined || findingsNotShownInPlan(plan).some(isRefusal))
-    return 'This plan cannot run now: see the findings.';
+  if (refusalOf(plan) !== undefined || isRefusedAnyway(plan)) return 'This plan cannot run now: see the findings.';
   const time =
     isVerbose === true ? sizeOf(plan) : timeOf(plan, roughDuration).replace(/^./, (first) => first.toUpperCase());
   const { length } = laterStages({ plan, cluster });

@@ -6,7 +6,7 @@ import { type IchorContext } from '../context.ts';
 import type { OutputFormat } from '../flags.ts';
 import { say, stderrColours, printJsonLines, redrawLines } from '../output.ts';
 import { renderBoard } from './board.ts';
-import { HEARTBEAT_MS, staysAboveBoard, renderEventLine, renderHeartbeat } from './run-log.ts';
+import { HEARTBEAT_MS, staysAboveBoard, RunLog } from './run-log.ts';
 
 export interface RunView {
   readonly sink: EventSink;
@@ -103,16 +103,17 @@ function createJsonView(context: IchorContext): RunRenderer {
 }
 
 function createPlainView(context: IchorContext, { now, clock }: Run, isVerbose: boolean): RunRenderer {
+  const log = new RunLog(isVerbose);
   let cancel: (() => void) | undefined;
   let isPaused = false;
   const beat = (): void => {
-    const line = isPaused ? undefined : renderHeartbeat(now(), clock.now());
+    const line = isPaused ? undefined : log.heartbeat(now(), clock.now());
     if (line !== undefined) say(context, line);
     cancel = clock.setTimer(HEARTBEAT_MS, beat);
   };
   return {
     sink(event) {
-      const line = renderEventLine(event, now(), isVerbose);
+      const line = log.lineOf(event, now());
       if (line !== undefined) say(context, line);
       if (!isVerbose) cancel ??= clock.setTimer(HEARTBEAT_MS, beat);
     },
@@ -124,6 +125,7 @@ function createPlainView(context: IchorContext, { now, clock }: Run, isVerbose: 
 function createLiveView(context: IchorContext, { now, clock }: Run): RunRenderer {
   const { stderr } = context.process;
   const colours = stderrColours(context);
+  const log = new RunLog();
   let drawn = 0;
   let isPaused = false;
   let isOpen = true;
@@ -151,7 +153,7 @@ function createLiveView(context: IchorContext, { now, clock }: Run): RunRenderer
   });
   return {
     sink(event: RunEvent) {
-      const line = staysAboveBoard(event) ? renderEventLine(event, now()) : undefined;
+      const line = staysAboveBoard(event) ? log.lineOf(event, now()) : undefined;
       if (line === undefined) drawSoon();
       else above(line);
     },

@@ -1,9 +1,8 @@
 /** The whole screen of `ichor status`: the cluster's health, and below it what runs there. */
 import type { UnreadyWorkload } from '../../health/evidence.ts';
-import { isHealthy } from '../../health/health.ts';
 import { visibleText } from '../../base/visible-text.ts';
 import { ONLY_WITH_FILE } from '../../health/sources.ts';
-import { importHint, withAccessFlags } from '../../health/without-file/commands.ts';
+import { importHint } from '../../health/without-file/commands.ts';
 import { renderAddonLine, renderAddons } from './addon-table.ts';
 import { renderGitOps } from './gitops-table.ts';
 import { renderStatus, type StatusView } from './status.ts';
@@ -18,18 +17,15 @@ export interface StatusScreen extends StatusView {
   readonly growth?: readonly string[];
 }
 
-const DOCTOR_HINT = '`ichor doctor` also examines pods, Services, webhooks, logs and the network.';
-
 /** What needs no attention takes a line at most, so that the verdict stays in sight. `isVerbose` gives tables instead. */
 export function renderStatusScreen(screen: StatusScreen): string {
-  const { observation, conditions, unreadyWorkloads, colours, isVerbose = false } = screen;
+  const { observation, conditions, unreadyWorkloads, isVerbose = false } = screen;
   const countsWorkloads = !isVerbose && observation.nodes.some(({ reached }) => reached.kind === 'unreachable');
   const lines = [
     ...(screen.growth ?? []),
     countsWorkloads ? renderWorkloadLine(unreadyWorkloads) : undefined,
     isVerbose ? undefined : renderAddonLine(observation, countsWorkloads && unreadyWorkloads.length > 0),
     renderGitOps(observation, conditions),
-    isHealthy(screen) ? colours.dim(withAccessFlags(DOCTOR_HINT, screen.cluster.running?.flags)) : undefined,
   ].flatMap((line) => (line === undefined ? [] : wrapText(line, screen.columns)));
   const tables = [
     countsWorkloads ? undefined : renderUnreadyWorkloads(unreadyWorkloads, isVerbose),

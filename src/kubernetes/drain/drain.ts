@@ -3,11 +3,12 @@
  * PodDisruptionBudgets. Waits until the pods are gone, not just until the evictions are accepted.
  */
 import { IchorError, messageOf } from '../../base/errors.ts';
-import { plural } from '../../base/plural.ts';
+import { counted } from '../../base/plural.ts';
 import { monotonic, sleep, type Clock } from '../../base/system.ts';
 import type { ObjectServer } from '../port.ts';
 import { operatorOf } from './operator-budgets.ts';
 import { needsEviction, placedPod, podName, type PlacedPod } from './pods.ts';
+import type { Report } from '../../base/report.ts';
 
 export interface DrainContext {
   readonly clock: Clock;
@@ -18,7 +19,7 @@ export interface DrainContext {
   readonly isNotReady?: boolean;
   /** The uids of the pods to evict, if the others are to stay. */
   readonly only?: ReadonlySet<string>;
-  report(message: string): void;
+  readonly report: Report;
 }
 
 const POLL_MS = 1_000;
@@ -59,7 +60,8 @@ export async function drainNode(node: string, context: DrainContext): Promise<nu
         return seen.size;
       throwIfStuck(node, pods.leaving, attempts, now);
       const text = progressText(node, pods.leaving, attempts);
-      if (text !== lastReported) context.report(text);
+      const isBlocked = firstBlocked(pods.leaving, attempts) !== undefined;
+      if (text !== lastReported) context.report(text, isBlocked ? undefined : 'detail');
       lastReported = text;
     }
     if (now - movedAt >= DRAIN_STALL_TIMEOUT_MS + maxGracePeriodMs(pods))
@@ -176,8 +178,12 @@ function stuckError(node: string, obstacles: readonly string[], hint: string): I
   });
 }
 
+function firstBlocked(leaving: readonly PlacedPod[], attempts: ReadonlyMap<string, Attempt>): PlacedPod | undefined {
+  return leaving.find((pod) => pod.endsBy === undefined && attempts.get(pod.uid)?.why !== undefined);
+}
+
 function progressText(node: string, leaving: readonly PlacedPod[], attempts: ReadonlyMap<string, Attempt>): string {
-  const blockedPod = leaving.find((pod) => pod.endsBy === undefined && attempts.get(pod.uid)?.why !== undefined);
+  const blockedPod = firstBlocked(leaving, attempts);
   const text = blockedPod === undefined ? '' : `; ${obstacleOf(blockedPod, attempts)}`;
-  return `${node}: ${leaving.length} ${plural(leaving.length, 'pod has', 'pods have')} to go${text}`;
+  return `${node}: evicting ${counted(leaving.length, 'pod')}${text}`;
 }

@@ -72,7 +72,7 @@ export async function pullAgentImages(images: readonly string[], context: StepCo
   const { cluster, observation, report } = context;
   const nodes = cluster.nodes.filter(({ name }) => registeredNode(name, observation) && !isNotReady(name, observation));
   for (const image of images) {
-    report(`the nodes pull ${image}`);
+    report(`the nodes pull ${image}`, 'detail');
     const pulls = nodes.map(({ name }) =>
       changeNode({ node: name }, context, async (node) => void (await pullImage(node, image, 'cri', context))),
     );

@@ -275,6 +275,11 @@ async function finishRun(run: Run, { nodes, rebuilds }: ConvergeWork, wasHealthy
   return { exit: 0, message: upText(deps.cluster, conditions, progress.plan) };
 }
 
+/** How a successful run ends if it has nothing to add. */
+export function upMessage({ name }: Pick<Cluster, 'name'>): string {
+  return `${name} is up`;
+}
+
 function upText({ name }: Cluster, conditions: readonly Condition[], { findings }: Plan): string {
   const ignored = findings.find(({ rule }) => rule === 'ts-edit-ignored');
   if (ignored !== undefined) return `${name} runs, but ${ignored.message}`;
@@ -282,7 +287,7 @@ function upText({ name }: Cluster, conditions: readonly Condition[], { findings 
   const unmet = conditions.filter(({ state }) => state === 'waiting');
   const remark = (unmet.find(({ isInProgress }) => !isInProgress) ?? unmet[0])?.message;
 
-  return [`${name} is up`, remark ?? []].flat().join('; ');
+  return [upMessage({ name }), remark ?? []].flat().join('; ');
 }
 
 /** For a closing line that tells of something else, and would leave open whether the run did anything. */

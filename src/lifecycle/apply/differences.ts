@@ -25,7 +25,7 @@ import {
 } from '../config/index.ts';
 import { confirmText, consentToken, SYNC_MANIFESTS } from '../core/consent/consent.ts';
 import { isOnlyControlPlane } from '../core/step/admissions.ts';
-import { configOf, type Draft, type NodeDifference, untilConfirmed, type PendingReason } from '../core/step/draft.ts';
+import { configOf, type Draft, type NodeDifference, untilAccepted, untilConfirmed, type PendingReason } from '../core/step/draft.ts';
 import { settlesDifference } from '../core/step/step-kind.ts';
 import { resolveInstallDisk } from '../volumes/index.ts';
 import { waitingReason } from '../../observe/facts/waiting-reason.ts';
@@ -72,7 +72,7 @@ function whyCarriedLater(
   if (feature !== undefined)
     return (
       whyNothingChanges(draft, observed.node) ??
-      untilConfirmed([`remove:addon/${feature}`], (flag) => `it removes ${feature}, which needs your consent: ${flag}`)
+      untilAccepted([`remove:addon/${feature}`], `it removes ${feature}`)
     );
   const component = upgradeAwaitedBy(draft, observed, difference);
   if (component !== undefined)
@@ -230,7 +230,7 @@ function whyNotApplied(node: string, difference: ConfigDifference, blockers: Cha
     case 'reboot':
       return (
         whyBlocked ??
-        untilConfirmed([`reboot:${node}`], (flag) => `it requires a reboot, which needs your consent: ${flag}`)
+        untilAccepted([`reboot:${node}`], 'it requires a reboot')
       );
     case 'network':
       return whyBlocked ?? (needsConsent ? interruptReason(node) : whyNotReady);
@@ -277,11 +277,7 @@ function untilSynced(difference: ConfigDifference): PendingReason {
 }
 
 function interruptReason(node: string): PendingReason {
-  return untilConfirmed(
-    [`interrupt:${node}`],
-    (flag) =>
-      `if the change is wrong, the only control plane is unreachable for 3 minutes: it needs your consent, ${flag}`,
-  );
+  return untilAccepted([`interrupt:${node}`], 'a wrong change leaves the only control plane unreachable for 3 minutes');
 }
 
 function renameReason(node: string, before: string): PendingReason {

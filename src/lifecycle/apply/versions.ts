@@ -144,14 +144,11 @@ function intermediateImage({ cluster }: PlanInput, node: NodeSpec, last: WantedI
   return image.installer === last.installer ? last : image;
 }
 
-const WAY_BACK =
-  ' The only way back is a backup from before the upgrade: reset the machines, and run `ichor restore` with the old version in the file. That loses every later change of the cluster.';
-
 function stuckFinding(why: string, runs: string | undefined): Finding {
   return {
     ...byRule('kubernetes-upgrade'),
     message: why,
-    hint: `Set a version that the cluster can be upgraded to${runs === undefined ? '' : `: ${runs} or later`}.${why.includes('downgraded') ? WAY_BACK : ''}`,
+    hint: `Set a version that the cluster can be upgraded to${runs === undefined ? '' : `: ${runs} or later`}.`,
   };
 }
 

@@ -319,6 +319,7 @@ function driftFindings(cluster: Cluster, node: NodeSpec, observed: NodeObservati
     severity: drift.kind === 'by-hand' ? 'notice' : 'warning',
     rule: 'node-edited',
     node: node.name,
+    subject: `${drift.what} ${drift.key}`,
     ...describeDrift(cluster, node, drift),
   }));
 }

@@ -12,6 +12,7 @@ import { unstageConfig } from './steps/unstage-config.ts';
 import { writeNode } from './steps/write-node.ts';
 import { cleanAnnotation } from './steps/clean-aftereffects.ts';
 
+export { writeNode } from './steps/write-node.ts';
 export { recordAftereffects } from './aftereffects.ts';
 export { planAftereffects } from './plan-aftereffects.ts';
 export { deadNodeFindings } from './dead-nodes.ts';

@@ -14,6 +14,7 @@ export {
   SKIP_WINDOW,
   SYNC_MANIFESTS,
   skippedGates,
+  confirmText,
   consentToken,
   consentTokens,
   erasedBy,
@@ -26,10 +27,10 @@ export { GivenConsents } from './consent/given-consents.ts';
 export { isFirstInstall } from './consent/install-disks.ts';
 export type { EventBody, EventSink, NodeDrill, RunEvent, RunExit } from './engine/event.ts';
 export { bundleRefusal, outdatedBundle, unfinishedRotation } from './plan/bundle.ts';
-export { isDisruption, countsTowardDisruptionLimit } from './plan/invariants.ts';
+export { isDisruption, countsTowardDisruptionLimit, onlyControlPlaneLoss } from './plan/invariants.ts';
 export { skippedStepReasons, nodesWithVerb, settingsText } from './plan/pending-text.ts';
 export { withConsequences } from './plan/consequences.ts';
-export { lacksSeveralConsents, openConsentTokens } from './plan/open-consents.ts';
+export { consentsToCopy, lacksSeveralConsents, MissingConsents, openConsentTokens } from './plan/open-consents.ts';
 export { barringFindings, isEmpty, isStopped, pendingDifferences, type Plan } from './plan/plan.ts';
 export { pulledImages } from './plan/pulled-images.ts';
 export { UNATTENDED_COMMAND, unattendedSubplan } from './plan/unattended.ts';

@@ -6,7 +6,7 @@ import { IchorError } from '../../base/errors.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { Cluster } from '../../spec/model.ts';
-import { converge, findUndoneCommits, noteUndoing } from '../apply/index.ts';
+import { converge, findUndoneCommits, noteUndoing, upMessage } from '../apply/index.ts';
 import { applyConfig } from '../bring-up/index.ts';
 import { runSteps, type StepOutcome } from '../core/engine/engine.ts';
 import { planOf } from '../core/plan/finish-plan.ts';
@@ -264,5 +264,8 @@ function endingOf(ending: Ending, { input: { cluster }, facts }: Run<Facts>, nod
   const done = facts.isResumed
     ? `the interrupted rebuild of ${node ?? cluster.name} is finished`
     : `${node ?? cluster.name} is rebuilt`;
-  return { ...ending, message: `${done}; ${ending.message}` };
+  // A cluster that is rebuilt is up, unless the ending has more to say.
+  const isPlain = ending.message === upMessage(cluster);
+
+  return { ...ending, message: isPlain ? done : `${done}; ${ending.message}` };
 }

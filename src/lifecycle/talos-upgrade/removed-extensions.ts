@@ -22,8 +22,8 @@ interface Removal {
   readonly config: string;
 }
 
-/** The node may lose its iSCSI volumes or GPU at the next boot. */
-export function lostExtensions({ node, drift, wanted, config }: Removal): readonly CatalogFinding[] {
+/** The node may lose its iSCSI volumes or GPU at the next boot. The `subject` is the config that the file still has for these extensions. */
+export function lostExtensions({ node, drift, wanted, config }: Removal): readonly (CatalogFinding & { readonly subject?: string })[] {
   const { removed } = drift.extensions;
   if (removed.length === 0) return [];
   const [gone, kept] = [removed.map(shortName), (wanted.extensions ?? []).map(shortName)];
@@ -37,7 +37,9 @@ export function lostExtensions({ node, drift, wanted, config }: Removal): readon
     {
       ...byRule('extensions-removed'),
       message: `${node} runs ${removed.join(', ')}, and the image that the file asks for does not have ${them}: the upgrade removes ${them}${orphansText}`,
-      hint: `${orphans.length === 0 ? '' : 'Remove that config too. '}To keep ${them}: image: { extensions+: [${removed.join(', ')}] }`,
+      ...(orphans.length === 0
+        ? { hint: `To keep ${them}: image: { extensions+: [${removed.join(', ')}] }` }
+        : { subject: orphans.join(', '), hint: `Remove that config too, or list ${them} under \`image.extensions\` again.` }),
     },
   ];
 }

@@ -43,7 +43,7 @@ function whyEtcdNotReady(cluster: Cluster, observation: Observation, without: re
   for (const { name } of controlPlanes(cluster)) {
     if (without.includes(name)) continue;
     const observed = nodeIn(observation, name);
-    if (observed?.reached.kind !== 'secure') return waitingReason(`until ${name} answers with its config`);
+    if (observed?.reached.kind !== 'secure') return waitingReason(`until ${name} is back`);
     if (!isVoter(observed)) return waitingReason(`until all members of etcd are healthy: ${etcdText(observed)}`);
     const etcd = valueOf(observed.facts.etcd);
     // A control plane that is missing from the file would miss every change.

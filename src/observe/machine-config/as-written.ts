@@ -19,6 +19,7 @@ import {
   settingAt,
   outermostList,
   keysOfSetting,
+  entryIndex,
 } from '../../talos/settings/setting.ts';
 import { olderFormOf } from '../../talos/settings/successors.ts';
 import { CERTIFICATE_NAMES } from '../../talos/settings/rows/control-plane.ts';
@@ -51,7 +52,7 @@ function renamed(cluster: Cluster, node: NodeSpec, difference: ConfigDifference)
     path: name,
   });
   if (isPatched(cluster, node, legacyField(older.path))) return named(older.path);
-  const own = ownKeyOf(cluster, node, legacyField(older.path), to);
+  const own = ownKeyOf(cluster, node, legacyField(older.path));
   if (own?.isSet === true) return named(own.name);
   if (change !== 'removed' || isLegacyField(difference)) return difference;
   // The file no longer has the setting. Its neighbours may tell the form that it had; otherwise both names are given.
@@ -75,13 +76,12 @@ function isPatched(cluster: Cluster, node: NodeSpec, setting: SettingName): bool
 
 /** The key of the cluster file that is rendered to this v1alpha1 path. */
 function ownKeyOf(
-  { network, certSANs }: Cluster,
+  { network }: Cluster,
   node: NodeSpec,
   setting: SettingName,
-  value = '',
 ): { readonly name: string; readonly isSet: boolean } | undefined {
-  if (CERTIFICATE_NAMES.isEntry(setting))
-    return { name: 'certSANs', isSet: [...certSANs, ...node.certSANs].includes(value) };
+  // The file fills both of Talos' lists, also with the VIP and the endpoint. Under one name, an edit shows once.
+  if (CERTIFICATE_NAMES.has(setting)) return { name: `certSANs${CERTIFICATE_NAMES.isEntry(setting) ? `[${entryIndex(setting) ?? 0}]` : ''}`, isSet: true };
   const servers = (key: 'nameservers' | 'timeservers'): readonly [string, boolean] => [
     node[key].join() === network[key].join() ? `network.${key}` : key,
     node[key].length > 0,

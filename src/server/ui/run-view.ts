@@ -141,7 +141,7 @@ export class RunViewBuilder {
       if (event.seq <= this.#seq) continue;
       this.#seq = event.seq;
       this.#progress = advance(this.#progress, event);
-      const text = isWorthShowing(event, this.#progress) ? describeEvent(event, this.#progress, false) : undefined;
+      const text = isWorthShowing(event) ? describeEvent(event, this.#progress, false) : undefined;
       const tone = event.kind === 'step-failed' ? 'bad' : 'idle';
       if (text !== undefined)
         this.#lines.push({

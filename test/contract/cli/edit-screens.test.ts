@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { advance, EMPTY_PROGRESS, type Progress } from '../../../src/app/views/progress.ts';
 import { once } from '../../../src/base/once.ts';
 import { createPlanPrinter, type ShownPlan } from '../../../src/cli/cluster/show-plan.ts';
-import { renderEventLine } from '../../../src/cli/terminal/run-log.ts';
+import { RunLog } from '../../../src/cli/terminal/run-log.ts';
 import { consentToken } from '../../../src/lifecycle/core/index.ts';
 import type { MachineDefinition } from '../../../src/sim/definition.ts';
 import { silentContext } from '../../support/cli-in-process.ts';
@@ -77,7 +77,7 @@ describe("a feature's line", () => {
 
     await world.apply();
     let progress = EMPTY_PROGRESS;
-    const log = world.events.flatMap((event) => renderEventLine(event, (progress = advance(progress, event))) ?? []);
+    const log = world.events.flatMap((event) => new RunLog().lineOf(event, (progress = advance(progress, event))) ?? []);
     expect(log.find((line) => line.includes('upgrade to another image'))).toMatch(/, with 4 settings$/);
     expect(log.filter((line) => /[0-9a-f]{64}/.test(line))).toEqual([]);
   });
@@ -120,7 +120,7 @@ test("On Talos 1.14, the plan, its question and its run name the user's keys", a
   const { message, plan } = await world.apply();
 
   let progress: Progress = { ...EMPTY_PROGRESS, cluster: world.cluster };
-  const log = world.events.flatMap((event) => renderEventLine(event, (progress = advance(progress, event))) ?? []);
+  const log = world.events.flatMap((event) => new RunLog().lineOf(event, (progress = advance(progress, event))) ?? []);
   for (const key of ['machine.sysctls.vm.max_map_count', 'machine.env.LEVEL', 'network.nameservers[0]'])
     expect(screen).toContain(key);
   expect(plan?.consents?.[0]?.loss).toBe('cp-1 reboots for machine.env.LEVEL');

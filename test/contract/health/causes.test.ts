@@ -6,7 +6,7 @@ import { renderAll } from '../../../src/observe/machine-config/render-nodes.ts';
 import { loadConfigured } from '../../../src/render/configured.ts';
 import { broughtUp, edited, FILE, line, patched } from '../../support/edited-cluster.ts';
 import { operatorWorld, type OperatorWorld } from '../../support/example-world.ts';
-import { renderEventLine } from '../../../src/cli/terminal/run-log.ts';
+import { RunLog } from '../../../src/cli/terminal/run-log.ts';
 
 const THREE = `${FILE}${line('cp-2', 12)}${line('cp-3', 13)}`;
 const three = once(() => broughtUp(THREE));
@@ -95,7 +95,7 @@ test('a good bring-up on a slow line prints no failure, no cause and no advice',
 
   let progress = EMPTY_PROGRESS;
   const lines = world.events.flatMap(
-    (event) => renderEventLine(event, (progress = advance(progress, event)), true) ?? [],
+    (event) => new RunLog(true).lineOf(event, (progress = advance(progress, event))) ?? [],
   );
   expect(lines.filter((text) => /failed|cannot be pulled|crashing|longer than|rpc error/i.test(text))).toEqual([]);
 });

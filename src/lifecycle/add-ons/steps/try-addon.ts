@@ -86,7 +86,7 @@ async function run(step: TryStep, context: StepContext): Promise<ActionOutcome> 
   const inventory = await readInventory(session.objects, step.args.addon, { signal });
   if (inventory === undefined) return { kind: 'retry', why: `${step.args.title} to be installed` };
   await writeInventory(session.objects, step.args.addon, { ...inventory, proved: nodes }, { signal });
-  report(`${proof.what}; the test pods were removed`);
+  report(`${proof.what}; the test pods were removed`, 'detail');
   return { kind: 'accepted' };
 }
 

@@ -346,7 +346,7 @@ function outcome({ impact, args }: ApplyStep): Outcome {
   if (mayRun === true)
     return {
       goal: 'wait for NODES',
-      does: ['then apply what has changed in the file', 'install it only if it answers in maintenance mode'],
+      does: ['then update it', 'or install Talos if it comes back blank'],
     };
   // `/dev/sda: WD Black, serial 2TB1, 2000.4 GB (1863.0 GiB); holds STATE`
   const [, path, model, size] = /^(\S+): (.*?)(?:, serial .*)?, ([\d.]+) GB /.exec(disk) ?? [];
@@ -356,14 +356,15 @@ function outcome({ impact, args }: ApplyStep): Outcome {
     goal: 'add NODES',
     does: [
       impact === 'live' ? 'apply the machine config' : install,
-      ...(args.medium === undefined ? [] : [`use the boot medium’s Talos ${args.medium} only to install`]),
+      ...(args.medium === undefined ? [] : [`use the boot image’s Talos ${args.medium} only to install`]),
       ...(args.endpoint === undefined ? [] : ['join through the old endpoint']),
       ...(kubernetes === undefined ? [] : [`join with Kubernetes ${kubernetes}`]),
       ...(without.length === 0
         ? []
         : [`keep these defaults of new clusters off, as on the other nodes: ${without.join(', ')}`]),
     ],
-    irreversible: hasNoKnownContent && 'the install disk of NODES has no known content; it will be overwritten',
+    overwrites: hasNoKnownContent && `${path ?? 'the install disk'} (looks empty)`,
+    finished: 'machine config sent',
     detail: path === undefined ? undefined : `${model}, ${decimalSize(Number(size) * 1e9)}`,
   };
 }

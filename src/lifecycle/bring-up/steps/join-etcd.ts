@@ -23,6 +23,7 @@ export const joinEtcd = defineStep<JoinStep>({
   deadlineMs: 30 * 60_000,
   traits: () => ({ needsComponents: ['etcd'] }),
   describe: (step) => `wait until etcd on ${step.node} is a voter`,
+  outcome: () => ({ finished: 'joined etcd' }),
   judge,
 });
 

@@ -25,7 +25,7 @@ export const reachNode = defineStep<ReachStep>({
   // Allow time for an install that an earlier run started. A completely silent machine has a shorter timeout.
   deadlineMs: INSTALL_DEADLINE_MS,
   traits: ({ args }) => ({ milestone: 'answers', preparesPlan: args.preparesPlan === true }),
-  outcome: ({ waitsFor }) => (waitsFor.length > 0 ? NO_OUTCOME : { does: ['wait for it to answer'] }),
+  outcome: ({ waitsFor }) => (waitsFor.length > 0 ? NO_OUTCOME : { does: ['wait until it is reachable'] }),
   describe: (step) => `find ${step.node} on the network`,
   judge,
 });
@@ -35,11 +35,11 @@ function judge(step: ReachStep, observation: Observation): Judgement {
   const reached = observed?.reached;
   switch (reached?.kind) {
     case 'maintenance':
-      return done(`answers in maintenance at ${reached.address}`);
+      return done(`reachable in maintenance mode at ${reached.address}`);
     case 'secure':
       if (observed !== undefined && needsRepair(observed))
         return { kind: 'replan', why: 'it is still booting, with a config that no longer matches the file' };
-      return done(`answers at ${reached.address} with this cluster's certificates`);
+      return done(`reachable at ${reached.address} with this cluster's certificates`);
     case 'foreign':
     case 'mistaken':
       return failOnWrongMachine(step.node, reached);

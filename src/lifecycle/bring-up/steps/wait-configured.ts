@@ -24,6 +24,7 @@ export const waitConfigured = defineStep<WaitStep>({
   deadlineMs: INSTALL_DEADLINE_MS,
   describe: ({ node, args }) =>
     `wait until ${node} ${args.installs === false ? 'runs' : 'is installed and boots'} its config`,
+  outcome: ({ args }) => ({ finished: args.installs ? 'Talos installed' : undefined }),
   judge,
 });
 

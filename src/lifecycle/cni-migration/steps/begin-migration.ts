@@ -46,7 +46,7 @@ async function run({ args }: BeginStep, context: StepContext): Promise<ActionOut
   const closed = await whyGatesWait(args.reboots[0], context);
   if (closed !== undefined) return { kind: 'retry', why: withSkipOffer(`the gates: ${closed}`, context) };
   for (const image of args.installer === 'ichor' ? await readCniImages(context, session) : []) {
-    report(`all nodes pull ${image}`);
+    report(`all nodes pull ${image}`, 'detail');
     const pulls = cluster.nodes.map(({ name }) =>
       changeNode({ node: name }, context, async (node) => void (await pullImage(node, image, 'cri', context))),
     );

@@ -101,6 +101,7 @@ export const changeConfig = defineStep<ChangeStep>({
   outcome: ({ args }) => ({
     does: args.restarts.length === 0 ? [] : [`restart ${args.restarts.join(', ')}`],
     settings: args.changes,
+    finished: 'SETTINGS changed',
   }),
   describe(step) {
     const services = step.args.restarts;

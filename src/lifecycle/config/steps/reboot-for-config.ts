@@ -76,7 +76,7 @@ export const rebootForConfig = defineStep<RebootStep>({
     repairs: args.mends === true,
     drains: args.drain !== false,
   }),
-  outcome: ({ args }) => ({ does: args.drain === false ? ['reboot'] : ['drain', 'reboot'], settings: args.changes }),
+  outcome: ({ args }) => ({ does: args.drain === false ? ['reboot'] : ['drain', 'reboot'], settings: args.changes, finished: 'SETTINGS changed, rebooted' }),
   describe: (step) => `reboot ${step.node} with a changed config: ${step.args.changes.join(', ')}`,
   judge,
   action: {
@@ -288,5 +288,5 @@ export async function storeForBoot(step: Step, context: StepContext, node: OpenN
   if (canonicalConfig(stored) === canonicalConfig(config)) return;
   await refuseIfStaged(node, { running, wanted, talos });
   await sendConfig(node, config, 'staged');
-  context.report(`${node.name} has stored its new config for the next boot`);
+  context.report(`${node.name} has stored its new config for the next boot`, 'detail');
 }

@@ -25,7 +25,7 @@ export const writeNode = defineStep<WriteStep>({
   deadlineMs: 5 * 60_000,
   settles: (step, difference) => step.args.taints === true && isRegistrationOnlyTaint('worker', difference),
   traits: ({ impact }) => ({ isRoutine: true, isIndependent: impact === 'live' }),
-  outcome: ({ args }) => ({ does: [], settings: args.changes }),
+  outcome: ({ args }) => ({ does: [], settings: args.changes, finished: 'Node updated' }),
   describe: (step) => `change the Node ${step.node}: ${step.args.changes.join(', ')}`,
   judge,
   action: { run },

@@ -39,9 +39,13 @@ export type EventBody =
       readonly expectedMs: number;
       readonly deadlineMs: number;
     }
-  /** `manual` is sent once and names a task that the user must do on the node while the step waits. `isNotice` marks a warning or hint. */
-  | { readonly kind: 'step-progress'; readonly message: string; readonly manual?: ManualTask; readonly isNotice?: true }
-  | { readonly kind: 'step-done'; readonly evidence: string; readonly tookMs: number }
+  /**
+   * `manual` is sent once and names a task that the user must do on the node while the step waits. `isNotice` marks a warning or hint, and
+   * `isDetail` a message that a log prints only with `--verbose`.
+   */
+  | { readonly kind: 'step-progress'; readonly message: string; readonly manual?: ManualTask; readonly isNotice?: true; readonly isDetail?: true }
+  /** `remark` is the part of the evidence that the plan could not know, such as the restarts that were seen. */
+  | { readonly kind: 'step-done'; readonly evidence: string; readonly tookMs: number; readonly remark?: string }
   | { readonly kind: 'step-skipped'; readonly evidence: string }
   /** The step cannot succeed under this plan. The run replans when the other steps have ended. */
   | { readonly kind: 'step-replanned'; readonly why: string }

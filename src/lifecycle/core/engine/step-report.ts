@@ -12,6 +12,7 @@ import type { WaitCause } from './wait-cause.ts';
 import { singleLine } from '../../../base/single-line.ts';
 import { roughDuration } from '../../../base/duration.ts';
 import type { Wait } from './step-wait.ts';
+import type { Report } from '../../../base/report.ts';
 
 /** The interval at which a wait is reported again, for listeners that attach late. */
 const ANNOUNCE_MS = 10_000;
@@ -131,13 +132,13 @@ export class StepReport {
     this.progress(`this takes longer than expected. ${hint}`, 'notice');
   }
 
-  progress(message: string, kind?: 'notice'): void {
-    this.emit({ kind: 'step-progress', message, ...(kind === 'notice' && { isNotice: true }) });
+  progress(message: string, kind?: Parameters<Report>[1]): void {
+    this.emit({ kind: 'step-progress', message, ...(kind === 'notice' && { isNotice: true }), ...(kind === 'detail' && { isDetail: true }) });
   }
 
-  finish(evidence: string, tookMs: number): StepOutcome {
+  finish(evidence: string, tookMs: number, remark?: string): StepOutcome {
     if (this.#isAnnounced) {
-      this.emit({ kind: 'step-done', evidence, tookMs });
+      this.emit({ kind: 'step-done', evidence, tookMs, ...(remark !== undefined && { remark }) });
       return { kind: 'done', step: this.#step };
     }
     this.emit({ kind: 'step-skipped', evidence });

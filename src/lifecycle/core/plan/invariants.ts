@@ -15,6 +15,7 @@ import {
   consentTokens,
   type Confirmed,
   type Consent,
+  type ConsentToken,
   withoutCover,
   dataLoss,
   lossSentences,
@@ -182,11 +183,16 @@ export function consentsOf(step: Step, { cluster, observation }: InvariantInput)
     ...versionOwnerConsents(step, observation),
   ];
   if (!isAlone || isAllowedOutage === true) return others;
-  const loss = `${node} is the only voter of etcd: while it is down, etcd and the Kubernetes API are down too`;
+  const loss = onlyControlPlaneLoss(node);
   return [
     ...others,
     { action: subjects.includes(node) ? 'erase' : outage, subject: node, node, loss, need: 'required' },
   ];
+}
+
+/** The loss of the consent to take a cluster's only control plane down. */
+export function onlyControlPlaneLoss(node: string): string {
+  return `${node} is the only control plane: while it is down, etcd and the Kubernetes API are down too`;
 }
 
 export function isOnlyVoter(node: string, observation: Observation): boolean {
@@ -204,19 +210,22 @@ function missingConsentViolations(consent: Consent, step: string, { confirmed }:
 }
 
 /** Reports all missing consents together, because users stop reading when asked one at a time. Returns undefined if there are no violations. */
-export function firstRefusal(violations: readonly Violation[]): Pick<Violation, 'message' | 'hint'> | undefined {
+export function firstRefusal(
+  violations: readonly Violation[],
+  others: readonly ConsentToken[] = [],
+): Pick<Violation, 'message' | 'hint'> | undefined {
   const permanent = violations.find(({ consent }) => consent === undefined);
   if (permanent !== undefined || violations.length === 0) return permanent;
   const consents = violations.flatMap(({ consent, message }) =>
     consent === undefined ? [] : { ...consent, loss: message },
   );
-  return { message: lossSentences(consents).join('; '), hint: confirmHint(consents) };
+  return { message: lossSentences(consents).join('; '), hint: confirmHint(consents, others) };
 }
 
-function confirmHint(consents: readonly Consent[]): string {
+function confirmHint(consents: readonly Consent[], others: readonly ConsentToken[] = []): string {
   const hints = [...new Set(consents.flatMap(({ hint }) => hint ?? []))];
   const lead = hints.length === 0 ? 'If you want that' : `${hints.join(' ')} To continue anyway`;
-  return `${lead}, run it again with ${confirmText(consentTokens(consents))}.`;
+  return `${lead}, run it again with ${confirmText([...consentTokens(consents), ...others])}.`;
 }
 
 export const GIVE_UP_HINT = 'To wipe the whole cluster, run `ichor rebuild` or `ichor destroy`.';

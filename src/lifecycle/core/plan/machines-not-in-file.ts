@@ -23,7 +23,7 @@ export function inventoryFindings(
 
 /** An unlisted etcd member has its own rule, because it still counts towards quorum. */
 function unlistedFinding({ name, member, registered }: UnlistedMachine): Finding {
-  const hint = `Add the node to the cluster file, or remove it from the cluster: \`ichor remove ${shellWord(name)}\`.`;
+  const hint = `If somebody else has added it, run \`git pull\`. Otherwise add it to the cluster file. Only if it is no longer wanted, \`ichor remove ${shellWord(name)}\` wipes it.`;
   if (member !== undefined) {
     const message = `${name} is a member of etcd, but not in the file`;
     return { ...byRule('etcd-member-unnamed'), message, hint };

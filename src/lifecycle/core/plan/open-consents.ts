@@ -1,5 +1,7 @@
 /** The consents that a plan still lacks, for one command that gives them all. */
-import { consentTokens, type ConsentToken } from '../consent/consent.ts';
+import { IchorError } from '../../../base/errors.ts';
+import { optional } from '../../../base/record.ts';
+import { consentTokens, type Consent, type ConsentToken } from '../consent/consent.ts';
 import { pendingDifferences, type Plan } from './plan.ts';
 
 /** Includes the consents for which a run does not ask, if a change waits for them. */
@@ -9,6 +11,25 @@ export function openConsentTokens(plan: Plan): readonly ConsentToken[] {
   const open = consentTokens(consents.filter(({ need, givenAs }) => need !== 'override' && givenAs === undefined));
   const awaited = pendingDifferences(plan).flatMap(({ confirm = [] }) => confirm);
   return [...new Set([...open, ...awaited.filter((token) => !given.includes(token))])];
+}
+
+/** The consents for a line that a person may copy. It never has a `skip:`, since nobody should switch a check off in passing. */
+export function consentsToCopy(tokens: readonly ConsentToken[]): readonly ConsentToken[] {
+  return [...new Set(tokens)].filter((token) => !token.startsWith('skip:'));
+}
+
+/** The refusal of a run that lacks nothing but consents. */
+export class MissingConsents extends IchorError {
+  /** Those without which the run cannot begin. */
+  readonly required: readonly Consent[];
+  /** All that the plan lacks, also for the changes that it would leave out. */
+  readonly tokens: readonly ConsentToken[];
+
+  constructor(message: string, { hint, required, tokens }: Pick<MissingConsents, 'hint' | 'required' | 'tokens'>) {
+    super('refused', message, optional('hint', hint));
+    this.required = required;
+    this.tokens = tokens;
+  }
 }
 
 /** True if the plan lacks consents of several kinds, so that none of its hints has a flag that would be enough. */

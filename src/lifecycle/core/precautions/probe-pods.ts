@@ -61,8 +61,8 @@ export const probePods = defineStep<ClusterStep<ProbeArguments>>({
   traits: ({ args }) => ({ isPrecaution: true, judgesResult: args.when === 'after' }),
   describe: ({ args }) => `test ${SUBJECT} ${MOMENTS[args.when]}`,
   outcome({ args: { when } }) {
-    if (when === 'before') return NO_OUTCOME;
-    return { does: [when === 'after' ? 'test Services and DNS' : `test the ${when}`] };
+    if (when === 'before') return { ...NO_OUTCOME, finished: 'tested the pod network before the change' };
+    return { does: [when === 'canary' ? 'test the canary' : 'test Services and DNS'] };
   },
   judge: (step, _observation, _before, accepted = 0) => (accepted > 0 ? done : due)(step.waitingFor),
   action: {

@@ -2,11 +2,11 @@
 import { BusyError, IchorError } from '../../../base/errors.ts';
 import { groupBy } from '../../../base/node-names.ts';
 import { optional } from '../../../base/record.ts';
-import { consentToken, type Consent } from '../consent/consent.ts';
+import { consentToken, consentTokens, type Consent } from '../consent/consent.ts';
 import { isFirstInstall } from '../consent/install-disks.ts';
 import { firstRefusal, type Violation } from '../plan/invariants.ts';
 import { whyPlanIsStale, withoutSteps, type Plan } from '../plan/plan.ts';
-import { openConsentTokens } from '../plan/open-consents.ts';
+import { consentsToCopy, MissingConsents, openConsentTokens } from '../plan/open-consents.ts';
 import { refusalOf } from '../plan/refusal.ts';
 import { probePods } from '../precautions/probe-pods.ts';
 import { traitsOf, kindOf } from '../step/step-kind.ts';
@@ -255,7 +255,24 @@ async function requireConsents(session: Session, reading: Reading, steps: readon
     one.coveredBy ?? (isFirstInstall(reading.plan, one) ? 'install disks' : one.loss);
   if (session.request.askConsent !== undefined) warnIfNoLease(session, reading);
   await promptForEach(session, groupBy(missingConsents(session, reading, 'required'), keyOf).values());
-  refuse(violationsIn(reading, steps));
+  refuseForConsents(violationsIn(reading, steps), reading.plan);
+}
+
+/** The hint also has the consents of the changes that the plan leaves out, so that one more run is enough. */
+function refuseForConsents(violations: readonly Violation[], plan: Plan): void {
+  refuse(violations.filter(({ consent }) => consent === undefined));
+
+  const required = violations.flatMap(({ consent }) => consent ?? []);
+  const optionals = (plan.consents ?? []).filter(({ need }) => need !== 'required');
+  const others = consentsToCopy(openConsentTokens({ ...plan, consents: optionals }));
+  const refusal = firstRefusal(violations, others);
+  if (refusal === undefined) return;
+
+  throw new MissingConsents(refusal.message, {
+    hint: refusal.hint,
+    required,
+    tokens: [...consentTokens(required), ...others],
+  });
 }
 
 function refuse(violations: readonly Violation[]): void {

@@ -220,11 +220,18 @@ export interface NodeDifference {
   readonly wasFound?: true;
   /** The node's config is right but not in effect; `from` is the running value. */
   readonly isNotInEffect?: true;
+  /** What the consents in `confirm` accept: `it requires a reboot`. `why` says it too. */
+  readonly cost?: string;
 }
 
-export type PendingReason = Pick<NodeDifference, 'why' | 'confirm'>;
+export type PendingReason = Pick<NodeDifference, 'why' | 'confirm' | 'cost'>;
 
 /** The reason of a change that waits for consents. `word` gets their `--confirm` flag. */
 export function untilConfirmed(confirm: readonly ConsentToken[], word: (flag: string) => string): PendingReason {
   return { why: word(confirmText(confirm)), confirm };
+}
+
+/** The reason of a change that waits for nothing but the consent to this cost. */
+export function untilAccepted(confirm: readonly ConsentToken[], cost: string): PendingReason {
+  return { ...untilConfirmed(confirm, (flag) => `${cost}, which needs your consent: ${flag}`), cost };
 }

@@ -29,6 +29,13 @@ export interface Outcome {
   readonly isOfCluster?: boolean;
   /** The data that is lost. Defaults to the `destroys` trait. */
   readonly erases?: Texts | undefined;
+  /** A disk that is overwritten although nothing was recognised on it. It needs no consent, and is listed with the erased data. */
+  readonly overwrites?: string | undefined;
+  /**
+   * What a run prints when the step is done, if its evidence is only of use with `--verbose`: `Talos installed`. `SETTINGS` stands for the
+   * number of changed settings.
+   */
+  readonly finished?: string | undefined;
   /** An irreversible effect other than data loss: `the old CA is no longer trusted`. */
   readonly irreversible?: string | undefined;
   /**

@@ -52,13 +52,14 @@ export function judgeRestarts(node: NodeObservation, { components, before, evide
   );
   const isApiServerUnread =
     components.includes('kube-apiserver') && now['kube-apiserver'] !== undefined && apiServer.kind === 'unread';
+  const remarks = [
+    ...(restarted.length === 0 ? [] : [`${restarted.join(', ')} restarted`]),
+    ...(isApiServerUnread ? [`its /readyz could not be queried (${apiServer.why})`] : []),
+  ];
   return {
     kind: 'done',
-    evidence: [
-      evidence,
-      ...(restarted.length === 0 ? [] : [`${restarted.join(', ')} restarted`]),
-      ...(isApiServerUnread ? [`its /readyz could not be queried (${apiServer.why})`] : []),
-    ].join('; '),
+    evidence: [evidence, ...remarks].join('; '),
+    ...(remarks.length > 0 && { remark: remarks.join('; ') }),
     ...(components.length > 0 && { steady: steadinessOf(node, components, isApiServerUnread) }),
   };
 }

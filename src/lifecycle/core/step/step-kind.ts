@@ -19,7 +19,8 @@ import type { OpenNode } from './change-node.ts';
 export type Scope = 'node' | 'control-planes' | 'all' | 'node-and-control-planes';
 
 export type Judgement =
-  | { readonly kind: 'done'; readonly evidence: string; readonly steady?: Steadiness }
+  /** `remark` is the end of the evidence, if a run prints that even after the outcome's `finished`. */
+  | { readonly kind: 'done'; readonly evidence: string; readonly remark?: string; readonly steady?: Steadiness }
   /** The step is not done. `hint` says what to check if the wait does not end. */
   | {
       readonly kind: 'pending';

@@ -15,7 +15,7 @@ export const pullKubernetes = defineStep<PullStep>({
   // Allows for four images, each with Talos' 20-minute pull timeout.
   deadlineMs: 90 * 60_000,
   traits: () => ({ isRoutine: true, pulls: 'kubernetes' }),
-  outcome: () => NO_OUTCOME,
+  outcome: ({ args }) => ({ ...NO_OUTCOME, finished: `pulled the images of Kubernetes ${args.version}` }),
   describe: (step) => `pull the images of Kubernetes ${step.args.version} on ${step.node}`,
   // A completed call is proof enough: a pull returns only once the image is present, and is cheap to repeat.
   judge: (step, _observation, _before, accepted = 0) =>
@@ -31,7 +31,7 @@ function imagesOf(step: PullStep): readonly string[] {
 
 async function run(step: PullStep, context: StepContext, node: OpenNode): Promise<void> {
   for (const image of imagesOf(step)) {
-    context.report(`${node.name} pulls ${image}`);
+    context.report(`${node.name} pulls ${image}`, 'detail');
     // Talos keeps the kubelet's image in a different store from pod images.
     await pullImage(node, image, step.args.kubelet.includes(image) ? 'system' : 'cri', context);
   }

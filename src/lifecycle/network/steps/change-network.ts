@@ -70,8 +70,9 @@ export const changeNetwork = defineStep<NetworkStep>({
     isLeftOver(step)
       ? { does: ['keep or revert its trial config'] }
       : {
-          does: [`try the new ${step.args.hasUnknown ? '' : 'network '}config`, 'keep it if the node answers'],
+          does: [`try the new ${step.args.hasUnknown ? '' : 'network '}config`, 'keep it if the node stays reachable'],
           settings: step.args.changes,
+          finished: 'SETTINGS changed, still reachable',
           unavailable: false,
         },
   describe: (step) =>

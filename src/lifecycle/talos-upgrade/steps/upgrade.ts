@@ -375,6 +375,7 @@ async function run(step: UpgradeStep, context: StepContext, node: OpenNode): Pro
   await assertBootable(specOf(context, node.name), node, installer);
   context.report(
     `${node.name} pulls ${isCustomInstaller(installer) ? installer : `the installer of ${step.args.talos}`}`,
+    'detail',
   );
   const image = (await context.prefetched?.()) ?? (await pullImage(node, installer, INSTALLER_STORE, context));
   const isInstalled = !(await needsLegacyCall(node)) && (await isInstalledForNextBoot(node, image));
@@ -386,12 +387,12 @@ async function run(step: UpgradeStep, context: StepContext, node: OpenNode): Pro
   // Install only after the drain, which may stall or fail, because any reboot after the install starts the new image.
   const clearing = await context.clearNode(async () => {
     if (!isInstalled) {
-      context.report(`${node.name} runs the installer`);
+      context.report(`${node.name} runs the installer`, 'detail');
       // Pull the installer again after the drain, since Talos deletes an unused image after an hour.
       const pulled = await pullImage(node, installer, INSTALLER_STORE, context);
       await recordGrubFallback(context, node.name, { ...step.args, installer: pulled });
       await runInstaller(node, pulled);
-      context.report(`${node.name} starts ${step.args.talos} with its next boot`);
+      context.report(`${node.name} starts ${step.args.talos} with its next boot`, 'detail');
     }
     await recordUpgradedFrom(context, node.name);
     await stageInstaller(node, installer, context);
@@ -426,7 +427,7 @@ async function upgradeByLegacyCall(
   await recordUpgradedFrom(context, node.name);
   await recordGrubFallback(context, node.name, step.args);
   await stageInstaller(node, image, context);
-  context.report(`${node.name} upgrades`);
+  context.report(`${node.name} upgrades`, 'detail');
   try {
     // Stage the upgrade if the pods must stay, because Talos runs its own drain for any other upgrade. There are two exceptions. With a persistent
     // network boot, the boot server would keep serving the old version, since a staged upgrade installs while the API is closed. With

@@ -61,6 +61,9 @@ export const ETCD_ARGUMENTS = fieldsBelow(ETCD, 'extraArgs');
 export const ETCD_ADVERTISED_SUBNETS = fieldsBelow(ETCD, 'advertisedSubnets');
 export const ETCD_SUBNETS = fieldsBelow(ETCD, 'advertisedSubnets', 'listenSubnets');
 
+/** What only a control plane reads. A worker stores these settings, and nothing on it changes. */
+export const OF_CONTROL_PLANE = anyOf(API_SERVER, CONTROLLER_MANAGER, SCHEDULER, ETCD);
+
 export const CONTROL_PLANE_ROWS: readonly Row[] = [
   {
     setting: matchSettings('cluster.clusterName', 'KubeClusterConfig'),

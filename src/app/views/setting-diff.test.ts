@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { stringify } from 'yaml';
 import { diffConfigs, settingDifferences } from '../../observe/machine-config/diff.ts';
-import { settingText } from './plan-settings.ts';
+import { settingText } from './setting-diff.ts';
 
 const config = (cluster: object = {}, machine: object = {}): string =>
   stringify({

@@ -1,0 +1,54 @@
+/** Chooses the findings that follow a plan as its notes. A finding is left out if the plan or its question says the same. JSON has them all. */
+import { writeNode } from '../../lifecycle/config/index.ts';
+import { traitsOf } from '../../lifecycle/core/index.ts';
+import type { Finding } from '../../spec/finding.ts';
+import { isOnlyNode } from './plan-outages.ts';
+import { isRisk } from './plan-risks.ts';
+import { beginsPath } from './plan-stages.ts';
+import type { PlanViewInput } from './plan-view-input.ts';
+
+const RANKS = { error: 0, warning: 1, notice: 2 } as const;
+
+export function notesOf(input: PlanViewInput): readonly Finding[] {
+  return input.plan.findings.filter((one) => one.stops !== undefined || !isStated(input, one));
+}
+
+export function worstFirst(findings: readonly Finding[]): readonly Finding[] {
+  const rankOf = ({ severity, stops }: Finding): number => RANKS[stops === undefined ? severity : 'error'];
+
+  return findings.toSorted((left, right) => rankOf(left) - rankOf(right));
+}
+
+function isStated(input: PlanViewInput, finding: Finding): boolean {
+  const { plan, willAsk } = input;
+  const { rule, severity, message, subject, node } = finding;
+  const losses = (plan.consents ?? []).map(({ loss }) => loss);
+  if (plan.steps.length === 0) return rule === 'only-voter' && plan.held === undefined && losses.includes(message);
+  if (isRisk(finding)) return true;
+
+  switch (rule) {
+    case 'only-voter':
+      return losses.includes(message);
+    case 'would-be-refused':
+      return losses.includes(subject ?? '');
+    case 'version-path':
+      return severity === 'notice' && beginsPath(plan);
+    case 'backup-exists':
+      return willAsk === true && subject !== undefined;
+    case 'drain-outage':
+      return isOnlyNode(input);
+    case 'extensions-removed':
+      return subject === undefined && plan.steps.some((step) => step.node === node && traitsOf(step).setsVersion);
+    case 'node-edited':
+      return isCorrected(input, finding);
+    default:
+      return false;
+  }
+}
+
+/** True if the plan writes this label, annotation or taint to the Node, or takes it off. */
+function isCorrected({ plan }: PlanViewInput, { node = '', subject = '' }: Finding): boolean {
+  const steps = plan.steps.filter((step) => step.node === node);
+
+  return writeNode.among(steps).some(({ args }) => args.keys.includes(subject));
+}
