@@ -27,6 +27,7 @@ import { readFirstSync } from '../kubernetes/addons/first-sync.ts';
 import { ownerOf, FIELD_MANAGER } from '../kubernetes/addons/owner.ts';
 import { admitCniAgents } from './pod-security.ts';
 import { migratedDigest } from './recipes.ts';
+import { NOTHING_CHANGED } from '../base/no-change.ts';
 
 export interface InstallOptions {
   readonly recipeDigest: string;
@@ -265,5 +266,5 @@ async function refuseImmutable(objects: readonly AddonObject[], { session, signa
   const [change] = await immutableChanges(session.objects, objects, signal);
   if (change === undefined) return;
   const { message, hint } = immutableText(change);
-  throw new IchorError('refused', message, { hint: `Nothing was changed. ${hint}` });
+  throw new IchorError('refused', message, { hint: `${NOTHING_CHANGED} ${hint}` });
 }

@@ -8,6 +8,7 @@ import { FIELD_MANAGER, ownerOf, ownerText, type Owner } from '../kubernetes/add
 import type { FieldConflict, NamespacedName, ObjectServer } from '../kubernetes/port.ts';
 import { isInRelease } from './helm/release.ts';
 import { isOwnObject, type AddonObject, type LiveAddon } from './live-addon.ts';
+import { NOTHING_CHANGED } from '../base/no-change.ts';
 
 const IMMUTABLE = /immutable|are forbidden|cannot change|may not change/;
 
@@ -79,7 +80,7 @@ export function refuseForeignObjects(addon: LiveAddon, wanted: readonly AddonObj
       'refused',
       `the Helm release ${release.name} needs ${objectText(reference)}, which belongs to ${ownerText(ownerOf(live))}`,
       {
-        hint: `Nothing was changed. Turn that object off in the values, or adopt the object with \`--confirm adopt:addon/${addon.name}\`.`,
+        hint: `${NOTHING_CHANGED} Turn that object off in the values, or adopt the object with \`--confirm adopt:addon/${addon.name}\`.`,
       },
     );
   }

@@ -13,6 +13,7 @@ import { parseBackupName } from './names.ts';
 import { createFolderPlace } from './places/folder.ts';
 import type { BackupPlace } from './places/port.ts';
 import { verifySnapshot, type SnapshotVerdict, type WholeSnapshot } from './verify-snapshot.ts';
+import { NOTHING_CHANGED } from '../base/no-change.ts';
 
 export interface StoredDatabase {
   /** The path as the user wrote it. */
@@ -109,7 +110,7 @@ export function createDatabaseFile(path: string, absolutePath: string, keys: Dat
 export async function requireIntactDatabase(file: StoredDatabase): Promise<WholeDatabase> {
   const inspection = await file.look();
   if (inspection?.kind === 'whole') return inspection;
-  const hint = 'Nothing was changed. `ichor backup list` shows the backups of the cluster.';
+  const hint = `${NOTHING_CHANGED} \`ichor backup list\` shows the backups of the cluster.`;
   if (inspection === undefined) throw new IchorError('not-found', `there is no file ${file.path}`, { hint });
   throw new IchorError('invalid-input', `${file.path} ${inspection.why}`, { hint });
 }

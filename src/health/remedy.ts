@@ -13,6 +13,12 @@ export interface RemedyCommand {
   readonly confirm?: readonly string[];
 }
 
+/** The `ichor apply` that follows an edit. Without a cluster file there is no such run, so it is dropped together with its `lead`. */
+export interface ApplyOfEdit extends RemedyCommand {
+  /** The words between the edit and the command: `, and run `. */
+  readonly lead: string;
+}
+
 /** The word NODE, in prose or as an argument, stands for the node's name. */
 export type Remedy = string | readonly (string | RemedyCommand)[];
 
@@ -23,6 +29,14 @@ export function cure(words: string, ...values: readonly string[]): RemedyCommand
 
 export function conditional(words: string, ...values: readonly string[]): RemedyCommand {
   return { ...cure(words, ...values), role: 'conditional' };
+}
+
+export function thenApply(lead = ', and run '): ApplyOfEdit {
+  return { ...conditional('ichor apply'), lead };
+}
+
+export function isApplyOfEdit(part: string | RemedyCommand): part is ApplyOfEdit {
+  return typeof part !== 'string' && 'lead' in part;
 }
 
 export function inspect(words: string, ...values: readonly string[]): RemedyCommand {
@@ -59,13 +73,18 @@ export function resolveRemedies(found: readonly { readonly remedy: Remedy; reado
       text += part.replaceAll(/\bNODE\b/g, () => shellWord(first.node ?? 'NODE'));
       continue;
     }
+    if (isApplyOfEdit(part)) text += part.lead;
     const byLine = new Map<string, RemedyCommand>();
     for (const { remedy, node = 'NODE' } of part.role === 'inspect' ? [first] : alike) {
       const own = remedy[index];
       if (typeof own !== 'object') continue;
       const argv = own.argv.map((word) => (word === 'NODE' ? node : word));
       const consent = own.confirm === undefined ? [] : ['--confirm', own.confirm.join(',')];
-      byLine.set(`\`${[...argv, ...consent].map(shellWord).join(' ')}\``, { ...own, argv });
+      byLine.set(`\`${[...argv, ...consent].map(shellWord).join(' ')}\``, {
+        role: own.role,
+        argv,
+        ...(own.confirm && { confirm: own.confirm }),
+      });
     }
     commands.push(...byLine.values());
     text += [...byLine.keys()].slice(0, MAX_PRINTED_COMMANDS).join(' and ');

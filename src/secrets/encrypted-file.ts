@@ -38,6 +38,7 @@ import { isFlatSopsText, refuseFlatSops, refuseNameOfOtherFormat, sopsEncryptCom
 import { keysOfFile } from './sops/key-names.ts';
 import { alsoFor, onlyFor } from './sops/key-rule.ts';
 import { changeRecipients, refuseOtherKeys, rotateSops, withNewDataKey } from './sops/rekey.ts';
+import { NOTHING_CHANGED } from '../base/no-change.ts';
 
 export interface EncryptFileOptions {
   readonly path: string;
@@ -254,7 +255,7 @@ export function setFileValue(
     const before = await openSealed(path, identities);
     if (before.document.collections[0]?.isFlow === true)
       throw new IchorError('invalid-input', `${path} is a SOPS file in JSON format, in which Ichor sets no values`, {
-        hint: `Nothing was changed. Run \`sops edit ${shellWord(path)}\`.`,
+        hint: `${NOTHING_CHANGED} Run \`sops edit ${shellWord(path)}\`.`,
       });
 
     const { opened, whyKeyStays } = await withNewDataKey(before, context);
@@ -273,7 +274,7 @@ async function openSealed(path: string, identities: Identities): Promise<OpenedS
   const content = readBytes(path);
   if (isAgeFile(content))
     throw new IchorError('invalid-input', `${path} is encrypted with age as a whole, and is not a SOPS file`, {
-      hint: 'Nothing was changed. `ichor secrets decrypt` opens it, and `ichor secrets rotate` encrypts it for other keys.',
+      hint: `${NOTHING_CHANGED} \`ichor secrets decrypt\` opens it, and \`ichor secrets rotate\` encrypts it for other keys.`,
     });
 
   const text = textOf(content) ?? '';

@@ -20,6 +20,7 @@ import { DEFAULT_RULE } from './sops/rules.ts';
 import { decodedText, isYamlMaps, writtenObjects, type WrittenObject, type WrittenValue } from './written-values.ts';
 import { assignedCredentials, isPlaceholder, isPlainAddress, VARIABLE } from './credential-lines.ts';
 import { isTemplateOfSecret } from './secret-templates.ts';
+import { NOTHING_CHANGED } from '../base/no-change.ts';
 
 /** It never has the value. */
 export interface ReadableSecret extends ShapedSecret {
@@ -99,7 +100,7 @@ export function refuseFalselyEncrypted(text: string, file: string): void {
   const readable = readableSecrets(text);
   if (readable.length > 0)
     throw new IchorError('refused', falseEncryptionText(file, readable), {
-      hint: `Nothing was changed. Repair it first: ichor secrets encrypt ${shellWord(file)}`,
+      hint: `${NOTHING_CHANGED} Repair it first: ichor secrets encrypt ${shellWord(file)}`,
     });
 }
 

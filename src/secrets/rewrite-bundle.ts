@@ -14,6 +14,7 @@ import { dataKeyOf, isSopsText, openSops, readBack } from './sops/file.ts';
 import { hasValsReferences } from './vals.ts';
 import { refuseFalselyEncrypted, requireSealed } from './readable.ts';
 import { withNewDataKey } from './sops/rekey.ts';
+import { NOTHING_CHANGED } from '../base/no-change.ts';
 
 export interface BundleRewrite extends Omit<LoadBundleOptions, 'now'> {
   readonly now: Date;
@@ -55,7 +56,7 @@ export async function protectedText(
     const rule = await findCreationRule(path, readOptionalFile);
     if (rule !== undefined) return { text: await encryptAge(plain, { recipients: rule.recipients, armor: true }) };
     throw new IchorError('refused', `${path} is an age file, which does not name its recipients`, {
-      hint: 'Nothing was changed. List the recipients in a .sops.yaml in the same folder, so that Ichor can re-encrypt the file.',
+      hint: `${NOTHING_CHANGED} List the recipients in a .sops.yaml in the same folder, so that Ichor can re-encrypt the file.`,
     });
   }
   const isOfVals = hasValsReferences(present);
@@ -64,7 +65,7 @@ export async function protectedText(
     'refused',
     `${path} takes its secrets from ${isOfVals ? 'vals' : 'the environment'}, where Ichor cannot store new ones`,
     {
-      hint: 'Nothing was changed. Create an encrypted bundle with `ichor secrets import`, and set `secrets:` to its path.',
+      hint: `${NOTHING_CHANGED} Create an encrypted bundle with \`ichor secrets import\`, and set \`secrets:\` to its path.`,
     },
   );
 }

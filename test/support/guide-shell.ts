@@ -96,7 +96,11 @@ export async function runInGuideShell(script: string): Promise<ShellResult> {
       .replaceAll(sandbox.path('home'), '~')
       .replaceAll(sandbox.path('state'), '~/.local/state')
       .replaceAll(`${sandbox.folder}/`, '');
-    return { code, output: tidy.replaceAll(MARK, ''), screens: tidy.split(MARK).map((text) => text.split(/^@@ \d+$/m)[0] ?? '') };
+    return {
+      code,
+      output: tidy.replaceAll(MARK, ''),
+      screens: tidy.split(MARK).map((text) => text.split(/^@@ \d+$/m)[0] ?? ''),
+    };
   } finally {
     sandbox.remove();
   }

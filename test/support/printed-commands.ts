@@ -27,7 +27,9 @@ export async function whyUnparsed(line: string): Promise<string | undefined> {
   if (named === undefined) return 'there is no such command';
 
   // A group, such as `ichor backup`, may have a default command.
-  const command = isCommand(named) ? named.target : 'getDefaultCommand' in named.target && named.target.getDefaultCommand();
+  const command = isCommand(named)
+    ? named.target
+    : 'getDefaultCommand' in named.target && named.target.getDefaultCommand();
   if (!command) return words.length === pathOf(named.name).length ? undefined : 'there is no such command';
 
   return (await parserErrors(command, words.slice(pathOf(named.name).length))).trim() || undefined;

@@ -7,7 +7,8 @@ const REPEAT_WORDS = 8;
 
 const PLAN_TITLE = /^Plan for \S+: /;
 /** The first line of a plan without steps. */
-const EMPTY_PLAN = /^(Nothing (to do|is planned)|No step is planned|Not changed on|Not in effect on|Waiting for your consent|Waits for its)/;
+const EMPTY_PLAN =
+  /^(Nothing (to do|is planned)|No step is planned|Not changed on|Not in effect on|Waiting for your consent|Waits for its)/;
 const NOTE = /^(Notes$|(\S+:\d+:\d+: )?(error|warning|notice): |[✗!] )/;
 const TIME = /^\[[ \d]+(min|s|h)[ \w]*\] (\d+\/\d+ steps; )?/;
 
@@ -38,7 +39,10 @@ export async function screenFaults({ text, isWrapped = false }: Screen): Promise
 export function finalLines(text: string): readonly string[] {
   const lines: string[] = [];
   // oxlint-disable-next-line no-control-regex
-  for (const [index, part] of text.replaceAll('\r', '').split(/\u001B\[(\d+)F\u001B\[J/).entries()) {
+  for (const [index, part] of text
+    .replaceAll('\r', '')
+    .split(/\u001B\[(\d+)F\u001B\[J/)
+    .entries()) {
     if (index % 2 === 1) lines.splice(-Number(part));
     else if (part !== '') lines.push(...stripVTControlCharacters(part).replace(/\n$/, '').split('\n'));
   }
@@ -69,7 +73,8 @@ function statementsOf(lines: readonly string[], isWrapped: boolean): readonly St
 
     const subjects = new Set([...above, ...namesIn(text)]);
     const continues = isWrapped && last !== undefined && (isIndented || /^ {2}[a-z`(](?!.* {2})/.test(line));
-    if (continues) statements.splice(-1, 1, { text: `${last.text} ${text}`, subjects: new Set([...last.subjects, ...subjects]) });
+    if (continues)
+      statements.splice(-1, 1, { text: `${last.text} ${text}`, subjects: new Set([...last.subjects, ...subjects]) });
     else statements.push({ text, subjects });
   }
 
@@ -85,7 +90,8 @@ function byPlan(statements: readonly Statement[]): readonly (readonly Statement[
 
 /** Two statements are about the same thing if one of them names nothing that the other does not. */
 function repeatsIn(statements: readonly Statement[]): readonly string[] {
-  const isWithin = (one: Statement, other: Statement): boolean => [...one.subjects].every((name) => other.subjects.has(name));
+  const isWithin = (one: Statement, other: Statement): boolean =>
+    [...one.subjects].every((name) => other.subjects.has(name));
   const seen = new Map<string, Statement[]>();
 
   return statements.flatMap((statement) => {

@@ -29,18 +29,18 @@ export function PlanPage({ cluster }: { readonly cluster: string }) {
           <Notes notes={plan.notes} />
           {plan.differences.length > 0 && <PlanDifferences differences={plan.differences} />}
           <Sentences
-            title={plan.tone === 'idle' ? 'What a run would do' : 'Outcomes'}
+            title="What a run does"
             rows={plan.outcomes.map(({ change, text }) => [<Sign change={change} />, text])}
           />
           <Sentences
-            title="Consequences"
+            title="Risks and downtime"
             rows={plan.consequences.map(({ tone, text }) => [<Mark tone={tone} />, text])}
           />
           {plan.steps.length > 0 && (
             <Table
               title="Steps"
               items={plan.steps}
-              isFolded={plan.tone === 'idle'}
+              isFolded
               columns={[
                 ['#', ({ number }) => number, 'dim tight'],
                 ['Node', ({ node }) => node, 'name tight wide'],
@@ -106,7 +106,7 @@ function PlanDifferences({ differences }: Pick<PlanView, 'differences'>) {
               {why !== undefined && (
                 <span class="dim">
                   {' '}
-                  A run leaves this as it is: <Prose text={why} />
+                  Not applied yet: <Prose text={why} />
                 </span>
               )}
             </h3>

@@ -17,6 +17,7 @@ import type { Environment } from '../environment/environment.ts';
 import { bundleCopyPath, writeBundleCopy } from './bundle-copies.ts';
 import { backupRecipients, bundleFile } from './secrets.ts';
 import { reportRecipients, warnIfDataKeyStays } from './file-access.ts';
+import { NOTHING_CHANGED } from '../../base/no-change.ts';
 
 /** A `Rotation` without its API connectors and credentials, which are added when the session opens. */
 export type PreparedRotation = Omit<Rotation, 'talos' | 'talosCredentials' | 'kubernetes' | 'caPem'>;
@@ -127,7 +128,7 @@ async function droppableKeys(
     'refused',
     `the backup ${oldest.location} from ${timeText(oldest.takenAt)} still needs an old Secrets encryption key`,
     {
-      hint: 'Nothing was changed. Run this again once the backups from before the rotation are deleted, by `ichor backup prune` or by hand.',
+      hint: `${NOTHING_CHANGED} Run this again once the backups from before the rotation are deleted, by \`ichor backup prune\` or by hand.`,
     },
   );
 }

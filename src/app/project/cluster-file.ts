@@ -25,7 +25,7 @@ export async function loadFile(
   read: ReadFile = readTextFileIfThere,
 ): Promise<LoadResult> {
   if (read === readTextFileIfThere && !existsSync(resolve(host.cwd, file))) {
-    throw new IchorError('not-found', `there is no cluster file ${file}`, {
+    throw new NoClusterFile('not-found', `there is no cluster file ${file}`, {
       hint:
         file === defaultFile(host.cwd)
           ? missingFileHint(host.cwd)
@@ -128,3 +128,6 @@ export function refuseErrors(file: string, findings: readonly Finding[]): void {
     ...optional('where', first.where),
   });
 }
+
+/** The cluster file itself is missing, and not a file that it refers to. */
+export class NoClusterFile extends IchorError {}

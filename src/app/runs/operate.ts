@@ -4,13 +4,14 @@ import { applyConfig } from '../../lifecycle/bring-up/index.ts';
 import type { Operation, Plan, RunRequest, RunResult } from '../../lifecycle/core/index.ts';
 import type { Lifecycle } from '../../lifecycle/lifecycle.ts';
 import type { BundleProtection } from '../../secrets/bundle-file.ts';
-import type { Cluster } from '../../spec/model.ts';
+import { controlPlanes, type Cluster } from '../../spec/model.ts';
 import { prepareRotation } from '../credentials/rotation.ts';
 import { hasBundle, openBundle, openOrDraftBundle, throwawayBundle, type RunSecrets } from '../credentials/secrets.ts';
 import type { Host } from '../environment/host.ts';
 import { createStepPreparation, type FactoryAccess } from './image-factory.ts';
 import { openLifecycle, type SessionRequest } from './session.ts';
 import { FOREIGN_CERTIFICATE } from '../../reference/start-over.ts';
+import { NOTHING_CHANGED } from '../../base/no-change.ts';
 
 export type ClusterTarget = Omit<SessionRequest, 'bundle' | 'command' | 'configs' | 'isThrowaway'>;
 
@@ -72,7 +73,7 @@ export async function operate(
       if (!isKept) refuseNewSecrets(cluster, plan);
       if (configs !== 'sent' && applyConfig.among(plan.steps).length > 0)
         throw new IchorError('world-moved', 'a machine entered maintenance mode while Ichor was planning', {
-          hint: 'Nothing was changed. Run the same command again.',
+          hint: `${NOTHING_CHANGED} Run the same command again.`,
         });
       request.onPlan?.(plan, note, observation);
     },
@@ -112,13 +113,16 @@ async function plansConfigs(host: Host, session: SessionRequest, operation: Oper
 
 /** A user who lost the bundle of a running cluster must not continue with a new one: machines that join would belong to neither cluster. */
 function refuseNewSecrets(cluster: Cluster, plan: Plan): void {
-  const foreign = plan.findings.find(({ rule }) => rule === 'foreign-node');
+  const all = plan.findings.filter(({ rule }) => rule === 'foreign-node');
+  const [foreign] = all;
   if (foreign === undefined) return;
+
+  const plane = all.find(({ node }) => controlPlanes(cluster).some(({ name }) => name === node));
   throw new IchorError(
     'refused',
     `there is no secrets bundle ${cluster.secrets}, and ${foreign.node ?? 'a machine'} is already configured: new secrets would not give access to it`,
     {
-      hint: `With an admin's talosconfig, \`ichor secrets import --from-node ADDRESS\` gets the bundle from a control plane. ${FOREIGN_CERTIFICATE}`,
+      hint: `With an admin's talosconfig, \`ichor secrets import --from-node ${plane?.subject ?? 'ADDRESS'}\` gets the bundle from a control plane. ${FOREIGN_CERTIFICATE}`,
     },
   );
 }

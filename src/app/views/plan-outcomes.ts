@@ -13,7 +13,7 @@ import {
   type Step,
 } from '../../lifecycle/core/index.ts';
 import type { Finding } from '../../spec/finding.ts';
-import { settingLines, settingsOf, sharedNote } from './plan-settings.ts';
+import { listedSettingsOf, settingLines, settingsOf, sharedNote } from './plan-settings.ts';
 import { namesIn, withNodes, type PlanViewInput } from './plan-view-input.ts';
 import { asWritten } from '../../observe/machine-config/as-written.ts';
 import { plainName } from './setting-diff.ts';
@@ -48,7 +48,11 @@ function stepsHeadline(input: PlanViewInput): string {
   if (plan.steps.some((step) => traitsOf(step).startsEtcd === 'empty'))
     return `${applyConfig.among(plan.steps).some(({ args }) => args.mayRun) ? 'wait for the nodes and, only if they are blank, ' : ''}create the cluster (Talos ${cluster.talos}, Kubernetes ${cluster.kubernetes})`;
   const removed = new Set(plan.steps.flatMap((step) => (outcomeOf(step).change === 'remove' ? (step.node ?? []) : [])));
-  const changes = plan.steps.map((step) => ({ ...outcomeOf(step), node: step.node, own: settingsOf(input, step) }));
+  const changes = plan.steps.map((step) => ({
+    ...outcomeOf(step),
+    node: step.node,
+    own: listedSettingsOf(input, step),
+  }));
   const features = new Set(changes.flatMap(({ own }) => own.flatMap(({ feature }) => feature ?? [])));
   const goals = changes.flatMap(({ goal, isGoalOfSettings, node, own }) => {
     const isOfFeatures = isGoalOfSettings && own.length > 0 && own.every(({ feature }) => feature !== undefined);
@@ -206,13 +210,17 @@ function withDocumentsOnce(input: PlanViewInput, steps: readonly Step[]): readon
 function settingRows(input: PlanViewInput): readonly OutcomeRow[] {
   const all = [...groupBy(settingLines(input), ({ text }) => text).values()].map((alike) => ({
     ...alike[0],
+    count: new Set(alike.map(({ node }) => node)).size,
     note: sharedNote(alike.map(({ note }) => note)),
     names: namesIn(
       input,
       alike.map(({ node }) => node),
     ),
   }));
-  const lines = [...groupBy(all, ({ names }) => names).values()].flat();
+  // What most nodes share comes first, so that a node's own settings stand next to its restart.
+  const lines = [...groupBy(all, ({ names }) => names).values()]
+    .toSorted(([left], [right]) => right.count - left.count)
+    .flat();
   const beyond = lines.slice(MAX_SETTINGS).filter(({ isEssential }) => !isEssential);
   const cut = new Set(input.isVerbose === true || beyond.length === 1 ? [] : beyond);
   const rows = lines.filter((line) => !cut.has(line));

@@ -51,7 +51,7 @@ export function listed(names: string): string {
 
 /** Joins the last action with "and". A comma in brackets, or before a qualifier, separates no actions. */
 function withAnd(actions: string): string {
-  const parts = actions.split(/, (?![^(]*\))(?!without |beside |with |then |and )/);
+  const parts = actions.split(/, (?![^(]*\))(?!without |beside |with |then |and |or )/);
   return parts.length < 2 ? actions : `${parts.slice(0, -1).join(', ')} and ${parts.at(-1)}`;
 }
 

@@ -15,6 +15,8 @@ import type { PlanViewInput } from './plan-view-input.ts';
 import { asWritten } from '../../observe/machine-config/as-written.ts';
 import { actsOn, plainName, settingDiffs } from './setting-diff.ts';
 import { isWithinSetting, settingLabel } from '../../talos/settings/setting.ts';
+import { controlPlanes } from '../../spec/model.ts';
+import { OF_CONTROL_PLANE } from '../../talos/settings/rows/control-plane.ts';
 
 export interface StepSetting {
   /** The text of the step's outcome, or the name of a document that it sends whole. */
@@ -39,25 +41,45 @@ export interface SettingLine {
 
 /** The lines of all nodes: first the features, then the other settings. */
 export function settingLines(input: PlanViewInput): readonly SettingLine[] {
-  const ofNodes = [...groupBy(input.plan.steps, ({ node = 'cluster' }) => node)].map(([node, steps]) => {
-    const settings = steps.flatMap((step) => settingsOf(input, step));
-    const spec = input.cluster.nodes.find(({ name }) => name === node);
-    const acting = settings.filter(({ difference }) => difference === undefined || actsOn(spec, difference));
+  return [...groupBy(input.plan.steps, ({ node = 'cluster' }) => node)].flatMap(([node, steps]) => {
+    const settings = steps.flatMap((step) => listedSettingsOf(input, step));
+    const acting = settings.filter((setting) => isActing(input, node, setting));
     const stored = settings.filter((setting) => !acting.includes(setting));
 
-    return {
-      acting: [...featureLines(node, acting), ...ownLines(input, node, acting)],
-      stored: ownLines(input, node, stored),
-    };
+    return [
+      ...featureLines(node, acting),
+      ...ownLines(input, node, acting),
+      ...ownLines(input, node, stored).map((line) => ({ ...line, note: 'no effect' })),
+    ];
   });
-
-  // What a worker only stores is listed if no control plane's line shows that edit.
-  const names = new Set(ofNodes.flatMap(({ acting }) => acting.map(({ name }) => name)));
-  return ofNodes.flatMap(({ acting, stored }) => [
-    ...acting,
-    ...stored.filter(({ name }) => !names.has(name)).map((line) => ({ ...line, note: 'no effect' })),
-  ]);
 }
+
+/** Leaves out what a worker only stores, unless no control plane gets such a setting: the plan would then hide the edit. */
+export function listedSettingsOf(input: PlanViewInput, step: Step): readonly StepSetting[] {
+  const settings = settingsOf(input, step);
+  const acting = settings.filter((setting) => isActing(input, step.node ?? '', setting));
+
+  return acting.length < settings.length && changesControlPlane(input) ? acting : settings;
+}
+
+function isActing({ cluster }: PlanViewInput, node: string, { difference }: StepSetting): boolean {
+  return (
+    difference === undefined ||
+    actsOn(
+      cluster.nodes.find(({ name }) => name === node),
+      difference,
+    )
+  );
+}
+
+const changesControlPlane = memoizeByObject(({ cluster, observation }: PlanViewInput): boolean =>
+  controlPlanes(cluster).some(({ name }) => {
+    const seen = nodeIn(observation, name);
+    return ((seen && valueOf(seen.facts.config))?.differences ?? []).some(
+      (one) => one.wasFound !== true && OF_CONTROL_PLANE.has(one),
+    );
+  }),
+);
 
 function featureLines(node: string, settings: readonly StepSetting[]): readonly SettingLine[] {
   return [...groupBy(settings, ({ feature }) => feature)].flatMap(([feature, own]) => {

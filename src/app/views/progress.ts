@@ -109,7 +109,16 @@ export function withoutPrefix(text: string, node: string | undefined): string {
 function withStep(progress: Progress, event: RunEvent, state: StepProgress['state'], text: string): Progress {
   const { step: id = '', node, time } = event;
   const { step, wordings, finished, since = state === 'blocked' ? undefined : time } = progress.steps.get(id) ?? {};
-  const now = { row: node ?? CLUSTER_ROW, state, text: withoutPrefix(text, node), step, wordings, finished, since, until: time };
+  const now = {
+    row: node ?? CLUSTER_ROW,
+    state,
+    text: withoutPrefix(text, node),
+    step,
+    wordings,
+    finished,
+    since,
+    until: time,
+  };
   return {
     ...progress,
     steps: new Map(progress.steps).set(id, now),
@@ -128,7 +137,11 @@ function withPlan(progress: Progress, plan: Plan, time: number): Progress {
   for (const step of plan.steps) {
     const wordings = ofNodes.get(step.node ?? '');
     const since = progress.steps.get(step.id)?.since;
-    const finished = finishedText(step, cluster, nodes.find(({ node }) => node === step.node));
+    const finished = finishedText(
+      step,
+      cluster,
+      nodes.find(({ node }) => node === step.node),
+    );
     steps.set(step.id, { row: step.node ?? CLUSTER_ROW, state: 'waiting', text: '', step, wordings, finished, since });
   }
   const estimateMs =

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { stringify } from 'yaml';
 import { diffConfigs, settingDifferences } from '../../observe/machine-config/diff.ts';
-import { settingText } from './setting-diff.ts';
+import { settingDiffs } from './setting-diff.ts';
 
 const config = (cluster: object = {}, machine: object = {}): string =>
   stringify({
@@ -9,7 +9,10 @@ const config = (cluster: object = {}, machine: object = {}): string =>
     machine: { type: 'worker', ...machine },
     cluster: { clusterName: 'a', ...cluster },
   });
-const shown = (from: string, to: string): string => settingDifferences(from, to).map(settingText).join('\n');
+const shown = (from: string, to: string): string =>
+  settingDiffs(settingDifferences(from, to))
+    .map(({ text }) => text)
+    .join('\n');
 const manifests = (...extraManifests: string[]): string => config({ extraManifests });
 const file = (content: string, permissions = 0o644): string =>
   config({}, { files: [{ path: '/etc/a', permissions, content }] });
@@ -31,7 +34,7 @@ test.each([
   [
     manifests(RELEASE),
     manifests(RELEASE.replace('1.2', '1.3')),
-    'add cluster.extraManifests[0]: https://github.com/…/v1.3.0/',
+    'cluster.extraManifests: + https://github.com/…/v1.3.0/',
   ],
 ])('the plan shows edit %#', (from, to, words) => {
   expect(shown(from, to)).toContain(words);

@@ -39,7 +39,9 @@ export function plainName(difference: ConfigDifference): string {
 }
 
 function isEntry(difference: ConfigDifference): boolean {
-  return !isNotInEffect(difference) && difference.content?.lines === undefined && ENTRY_INDEX.test(shownName(difference));
+  return (
+    !isNotInEffect(difference) && difference.content?.lines === undefined && ENTRY_INDEX.test(shownName(difference))
+  );
 }
 
 /** A value that only moves to another position neither comes nor goes. */
@@ -56,7 +58,7 @@ function listText(entries: readonly [ConfigDifference, ...ConfigDifference[]]): 
   return `${plainName(entries[0])}: ${parts.join(', ') || 'another order'}`;
 }
 
-export function settingText(difference: ConfigDifference): string {
+function settingText(difference: ConfigDifference): string {
   const { change, from, to } = withContentShown(difference);
   if (isNotInEffect(difference)) return notInEffectText(difference);
   const name = plainName(difference);

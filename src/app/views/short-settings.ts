@@ -18,7 +18,11 @@ export function wordingsOf(cluster: Cluster, { node, facts }: NodeObservation): 
 }
 
 /** How many settings a step changes, as its plan has counted them. Those that the node only stores do not count. */
-export function changedSettingCount(step: Step, cluster: Cluster | undefined, seen: NodeObservation | undefined): number {
+export function changedSettingCount(
+  step: Step,
+  cluster: Cluster | undefined,
+  seen: NodeObservation | undefined,
+): number {
   const sent = ((seen && valueOf(seen.facts.config))?.differences ?? []).filter((one) => sends(step, one));
   if (cluster === undefined || seen === undefined || sent.length === 0) return outcomeOf(step).settings?.length ?? 0;
 

@@ -45,7 +45,9 @@ function forFailedSteps({ outcomes, message, hint = '' }: RunResult): Words | un
   );
 
   return {
-    message: worst ? message.replace(worst.error.message, () => `a step failed on ${namesOf([worst])}, see above`) : message,
+    message: worst
+      ? message.replace(worst.error.message, () => `a step failed on ${namesOf([worst])}, see above`)
+      : message,
     hint: [...moreHints, hint].join('\n').trim() || undefined,
   };
 }
@@ -83,7 +85,10 @@ function forError({ message, hint }: RunResult, shown: ShownPlan): Words | undef
   const error = barringFindings(shown.plan).find((one) => message.endsWith(one.message) && one.hint === hint);
   if (error === undefined) return undefined;
 
-  return { message: message.replace(error.message, `the plan has an error [${error.rule}], see above`), hint: undefined };
+  return {
+    message: message.replace(error.message, `the plan has an error [${error.rule}], see above`),
+    hint: undefined,
+  };
 }
 
 function forPendingChanges({ exit, plan, message, hint = '' }: RunResult, shown: ShownPlan): Words | undefined {
@@ -98,6 +103,7 @@ function forPendingChanges({ exit, plan, message, hint = '' }: RunResult, shown:
 
   return {
     message,
-    hint: tokens.length === 0 ? 'The plan above says why.' : `To apply the rest, run it again with ${confirmText(tokens)}.`,
+    hint:
+      tokens.length === 0 ? 'The plan above says why.' : `To apply the rest, run it again with ${confirmText(tokens)}.`,
   };
 }

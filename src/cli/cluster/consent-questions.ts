@@ -79,14 +79,16 @@ export class ConsentQuestions {
 
   async #prompt(consents: readonly Consent[]): Promise<boolean> {
     const [context, shown] = [this.#context, this.#shown];
-    const isLast = shown !== undefined && shown.plan.steps.length > 0 && this.#open().every((one) => consents.includes(one));
+    const isLast =
+      shown !== undefined && shown.plan.steps.length > 0 && this.#open().every((one) => consents.includes(one));
     const warning = isLast ? approvalWarning(shown.plan) : undefined;
     if (warning !== undefined) say(context, warning);
 
     const covered = consents.filter(({ coveredBy }) => coveredBy !== undefined);
-    const answer = covered.length > 0
-      ? await askForName(context, this.#cluster, covered)
-      : await askAboutLosses(context, consents, { shown: this.#isPrinted ? shown : undefined, isLast });
+    const answer =
+      covered.length > 0
+        ? await askForName(context, this.#cluster, covered)
+        : await askAboutLosses(context, consents, { shown: this.#isPrinted ? shown : undefined, isLast });
     this.#isApproved = answer && isLast;
 
     return answer;

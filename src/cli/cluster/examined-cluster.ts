@@ -11,6 +11,7 @@ import { requireCluster } from '../cluster-file.ts';
 import type { IchorContext } from '../context.ts';
 import type { FileFlags, TalosconfigFlags, WorldFlags } from '../flags.ts';
 import { openEnvironment } from '../world.ts';
+import { NoClusterFile } from '../../app/project/cluster-file.ts';
 
 export interface ExaminedCluster extends RunningCluster {
   /** Takes the given talosconfig for the user's own, so that its expiry is reported. */
@@ -63,7 +64,7 @@ export async function openExaminedCluster(
 }
 
 function nameTalosconfig(context: IchorContext, reason: unknown): never {
-  if (!(reason instanceof IchorError) || !reason.message.startsWith('there is no cluster file')) throw reason;
+  if (!(reason instanceof NoClusterFile)) throw reason;
 
   const path = defaultTalosconfig(context);
   const way =

@@ -105,12 +105,18 @@ export async function runOperation(
   else if (flags.output === 'text')
     say(
       context,
-      renderEnding(withClosingWords(result, { shown, lacksApproval: request.approve !== undefined && request.askConsent === undefined }), {
-        colours: stderrColours(context),
-        nodes: view.progress().nodes,
-        flags: sameFlags(flags),
-        isUnchanged: isIdle && operation.command === 'ichor apply',
-      }),
+      renderEnding(
+        withClosingWords(result, {
+          shown,
+          lacksApproval: request.approve !== undefined && request.askConsent === undefined,
+        }),
+        {
+          colours: stderrColours(context),
+          nodes: view.progress().nodes,
+          flags: sameFlags(flags),
+          isUnchanged: isIdle && operation.command === 'ichor apply',
+        },
+      ),
     );
   if (result.exit !== 0) throw new Exit(result.exit);
 }

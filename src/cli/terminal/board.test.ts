@@ -129,16 +129,14 @@ describe('progress of a run', () => {
     expect(lines.at(-1)).toMatch(/^1\/1 steps/);
   });
 
-  it('prints a failure with its hint on one plain line', () => {
+  it('prints a failure on one plain line, and leaves its hint to the ending', () => {
     const failure = event(
       61_000,
       { kind: 'step-failed', code: 'deadline', message: 'no answer within 15 min', hint: 'look at the console' },
       'cp-2',
     );
 
-    expect(new RunLog().lineOf(failure, play([start]))).toBe(
-      '[1 min 00 s] cp-2: FAILED: no answer within 15 min — look at the console',
-    );
+    expect(new RunLog().lineOf(failure, play([start]))).toBe('[1 min 00 s] cp-2: FAILED: no answer within 15 min');
   });
 });
 

@@ -6,6 +6,7 @@ import type { Condition } from '../../health/condition.ts';
 import type { Cause } from '../../health/diagnose.ts';
 import type { Colours } from '../output.ts';
 import { conditionLabel } from '../../health/condition-labels.ts';
+import { shellWord } from '../../base/shell-word.ts';
 
 export function renderConditions(
   conditions: readonly Condition[],
@@ -13,7 +14,7 @@ export function renderConditions(
   causes: readonly Cause[] = [],
 ): readonly string[] {
   const { wrong, symptoms, unasked, passed, isPartly } = sortConditions(conditions, causes);
-  const where = isPartly ? ' on the nodes that answer' : '';
+  const where = isPartly ? ' on the reachable nodes' : '';
   return [
     ...renderCauseLines(causes, colours),
     ...wrong.map((condition) => renderLine(condition, conditionText(condition), colours)),
@@ -33,9 +34,23 @@ export function renderCauseLines(causes: readonly Cause[], colours: Colours): re
   return listedCauses(causes).map((cause) => renderCauseLine(cause, colours));
 }
 
-export function renderCauseLine({ severity, summary, rule, remedy }: Cause, colours: Colours): string {
+/** A long procedure is left to the doctor, since this line is printed by every `status` and at the end of every run. */
+export function renderCauseLine(cause: Cause, colours: Colours): string {
+  const { severity, summary, rule } = cause;
+  const remedy = procedureOf(cause).length > 0 ? '`ichor doctor` prints the commands that fix it.' : cause.remedy;
   const mark = severity === 'error' ? colours.red('✗') : colours.yellow('!');
   return `${mark} ${visibleText(summary)} ${colours.dim(`[${rule}]`)}\n    ${visibleText(remedy)}`;
+}
+
+/** Fewer commands than this fit into a sentence. */
+const MIN_PROCEDURE = 3;
+
+/** The commands of a remedy that patches objects by hand in several steps, as it quotes them. Empty for any other remedy. */
+export function procedureOf({ commands = [] }: Pick<Cause, 'commands'>): readonly string[] {
+  const patches = commands.filter(({ argv }) => argv[0] === 'kubectl' && argv.includes('patch'));
+  if (patches.length < MIN_PROCEDURE) return [];
+
+  return commands.map(({ argv }) => `\`${argv.map(shellWord).join(' ')}\``);
 }
 
 /** Formats a condition for `--evidence`. An unmet one gets its label, since its title would say the opposite. */

@@ -11,6 +11,7 @@ import type { Colours } from '../output.ts';
 import { remedyText } from '../../health/remedy.ts';
 import { importHint, withAccessFlags } from '../../health/without-file/commands.ts';
 import { ownerText } from '../../kubernetes/version-owners.ts';
+import { procedureOf } from './conditions.ts';
 
 const MAX_NAMES = 6;
 
@@ -52,8 +53,16 @@ export function renderCause(cause: Cause, colours: Colours): string {
     ...section('Evidence:', cause.evidence),
     ...section('Differences from the cluster file:', cause.differences ?? []),
     ...section('Consequences:', consequences.map(renderFault)),
-    `  Fix: ${visibleText(cause.remedy)}`,
+    `  Fix: ${withCommandLines(cause)}`,
   ].join('\n');
+}
+
+/** Each command of a procedure begins a line. */
+function withCommandLines(cause: Cause): string {
+  return [...new Set(procedureOf(cause))].reduce(
+    (text, command) => text.replaceAll(` ${command}`, () => `\n    ${command}`),
+    visibleText(cause.remedy),
+  );
 }
 
 function renderFault({ nodes, message }: Fault): string {

@@ -64,10 +64,10 @@ export function renderShortFindings(findings: readonly Finding[], colours: Colou
   return renderShort(mergeAcrossNodes(findings), colours);
 }
 
-/** The items of a list of notes. A notice needs no label there. */
+/** The items of a list of notes. */
 export function renderNoteList(findings: readonly Finding[], colours: Colours): readonly string[] {
   return withoutRepeats(mergeAcrossNodes(findings)).map((finding) => {
-    const [first, ...rest] = renderFinding(finding, colours, { labelsNotices: false }).trimEnd().split('\n');
+    const [first, ...rest] = renderFinding(finding, colours).trimEnd().split('\n');
 
     return [`  - ${first}`, ...rest.map((line) => `  ${line}`)].join('\n');
   });
@@ -106,12 +106,11 @@ export function abridgeFindings(findings: readonly Finding[], perRule: number, c
   return `${renderShort(shown, colours)}${rest}`;
 }
 
-function renderFinding(finding: Finding, colours: Colours, { labelsNotices = true } = {}): string {
+function renderFinding(finding: Finding, colours: Colours): string {
   const paint = { error: colours.red, warning: colours.yellow, notice: colours.cyan }[finding.severity];
   const place =
     finding.where === undefined ? '' : `${finding.where.file}:${finding.where.line}:${finding.where.column}: `;
-  const label = finding.severity === 'notice' && !labelsNotices ? '' : `${paint(finding.severity)}: `;
-  const lines = [`${place}${label}${finding.message} ${colours.dim(`[${finding.rule}]`)}`];
+  const lines = [`${place}${paint(finding.severity)}: ${finding.message} ${colours.dim(`[${finding.rule}]`)}`];
   if (finding.frame !== undefined) lines.push(indent(finding.frame.trimEnd()));
   if (finding.hint !== undefined) lines.push(`  ${colours.bold('hint')}: ${finding.hint}`);
   if (finding.accepted !== undefined) lines.push(`  ${colours.bold('accepted')}: ${finding.accepted}`);

@@ -5,7 +5,14 @@ import { namesIn } from '../../app/views/plan-view-input.ts';
 import { withoutPrefix } from '../../app/views/progress.ts';
 import { groupBy } from '../../base/node-names.ts';
 import { INSTALL_ONLY, TAINTS_IN_EFFECT } from '../../lifecycle/apply/index.ts';
-import { barringFindings, confirmText, consentToken, kindOf, pendingDifferences, type NodeDifference } from '../../lifecycle/core/index.ts';
+import {
+  barringFindings,
+  confirmText,
+  consentToken,
+  kindOf,
+  pendingDifferences,
+  type NodeDifference,
+} from '../../lifecycle/core/index.ts';
 import { renderOutcomes, type PlanScreen } from './plan-screen.ts';
 import { asWritten } from '../../observe/machine-config/as-written.ts';
 import { effectText } from '../../talos/settings/effect.ts';
@@ -46,7 +53,9 @@ function pendingLines(screen: PlanScreen, { node, differences }: NodeDifference)
   const acting = differences.filter((one) => actsOn(specs[0], one));
   const written = (acting.length > 0 ? acting : differences).flatMap((one) => asWritten(cluster, node, one));
   return settingDiffs(written).map(({ text, differences: [first] }) =>
-    isVerbose === true && first?.effect !== undefined ? `${text}${colours.dim(` (${effectText(first.effect)})`)}` : text,
+    isVerbose === true && first?.effect !== undefined
+      ? `${text}${colours.dim(` (${effectText(first.effect)})`)}`
+      : text,
   );
 }
 

@@ -87,7 +87,7 @@ test('settings that predate the file are listed below an empty plan, once for al
   expect(render(plan).split('\n')).toEqual([
     'Nothing to do: every node matches the file.',
     '',
-    'No drift: it was there.',
+    expect.stringMatching(/^The nodes have settings that are not in the file.*`ichor apply --prune`/),
     'cp-1 w-1:',
     '  v1alpha1 machine.sysctls.a: 1',
     '  without v1alpha1 cluster.network.podSubnets[0]',

@@ -6,7 +6,14 @@ import { renderNoteList } from './findings.ts';
 import { sizeOf, timeOf } from '../../app/views/plan-view-input.ts';
 import { roughDuration } from '../../base/duration.ts';
 import { counted, plural } from '../../base/plural.ts';
-import { consentsToCopy, isStopped, lacksSeveralConsents, openConsentTokens, refusalOf, type Plan } from '../../lifecycle/core/index.ts';
+import {
+  consentsToCopy,
+  isStopped,
+  lacksSeveralConsents,
+  openConsentTokens,
+  refusalOf,
+  type Plan,
+} from '../../lifecycle/core/index.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { renderHarmless, renderPending } from './plan-differences.ts';
 import { renderHeadline, renderOpenConsents, renderOutcomes, renderRisks, type PlanScreen } from './plan-screen.ts';
@@ -50,7 +57,10 @@ export function renderWarningCount({
 }
 
 /** The notes that follow a plan, as one list with the worst first. Undefined if there are none. */
-export function renderNotes(findings: readonly Finding[], screen: Pick<PlanScreen, 'colours' | 'columns'>): string | undefined {
+export function renderNotes(
+  findings: readonly Finding[],
+  screen: Pick<PlanScreen, 'colours' | 'columns'>,
+): string | undefined {
   if (findings.length === 0) return undefined;
 
   return wrapText(['Notes', ...renderNoteList(worstFirst(findings), screen.colours)].join('\n'), screen.columns);

@@ -68,7 +68,9 @@ function breakLabel(label: string, columns: number | undefined): readonly string
 /** Wraps text between words. An overlong word stays whole on its own line, so that paths and commands can be copied. */
 export function breakWords(text: string, room: number): readonly string[] {
   const lines: string[] = [];
-  for (const [word] of text.matchAll(/(?:`[^`\n]{0,60}`|(?<=[:,] )[+-] (?=\S)|\d (?=[GT]i?B\b)| -> (?=\S{1,12}(?: |$))|\S)+/g)) {
+  for (const [word] of text.matchAll(
+    /(?:`[^`\n]{0,60}`|(?<=[:,] )[+-] (?=\S)|\d (?=[GT]i?B\b)| -> (?=\S{1,12}(?: |$))|\S)+/g,
+  )) {
     const last = lines.at(-1);
     if (last !== undefined && textWidth(`${last} ${word}`) <= room) lines[lines.length - 1] = `${last} ${word}`;
     else lines.push(word);

@@ -45,7 +45,7 @@ export function renderEnding(result: RunResult, view: EndingView): string {
 
 function applicationLine({ name, url, unready }: NonNullable<RunResult['applications']>[number]): string {
   if (unready === undefined) return `Open ${name}: ${url}`;
-  return `${name} does not answer yet${url === undefined ? '' : ` at ${url}`}: ${unready}`;
+  return `${name} is not reachable yet${url === undefined ? '' : ` at ${url}`}: ${unready}`;
 }
 
 /** Suggests the next commands. By default, suggests nothing after a failure (its hint does that) or after a run with nothing to do. */

@@ -48,12 +48,12 @@ describe('views of a run', () => {
     const { context, written } = listener();
     const view = createRunView(context, createVirtualClock(), { output });
 
-    for (const one of RUN.slice(0, 2)) view.sink(one);
+    for (const one of RUN) view.sink(one);
     view.close();
     const before = { ...written };
-    for (const one of RUN.slice(2)) view.sink(one);
+    for (const one of RUN) view.sink(one);
 
-    expect(before.stdout + before.stderr).toContain('its machine config');
+    expect(before.stdout + before.stderr).toContain('left maintenance');
     expect(written).toEqual(before);
   });
 

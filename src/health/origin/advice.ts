@@ -170,7 +170,7 @@ function withFlags(remedy: Parts, traced: Traced): Parts {
   const undo = undoOf({ drifted: elsewhere.drifted, edited }, evidence, traced.findPlan);
   return [
     ...remedy.map((part) =>
-      isApply(part) ? { ...undo.command, role: part.role === 'cure' ? undo.command.role : part.role } : part,
+      isApply(part) ? { ...part, ...undo.command, role: part.role === 'cure' ? undo.command.role : part.role } : part,
     ),
     ...sideEffects(undo, traced),
   ];

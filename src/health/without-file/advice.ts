@@ -4,7 +4,7 @@ import type { Evidence } from '../evidence.ts';
 import { settingName } from '../origin/match.ts';
 import { questionOf, type Trace, type Written } from '../origin/trace.ts';
 import { listed } from '../origin/undo.ts';
-import { conditional, type RemedyCommand } from '../remedy.ts';
+import { conditional, isApplyOfEdit, type RemedyCommand } from '../remedy.ts';
 import type { Problem } from '../rule.ts';
 import { nameOfDocument, listOfEntry } from '../../talos/settings/setting.ts';
 import { SETTING_BEHIND_KEY } from '../../talos/settings/file-keys.ts';
@@ -27,9 +27,6 @@ const ALSO_EDITS: ReadonlySet<string> = new Set([
   'two-proxies',
 ]);
 
-/** What leads from the edit to the run that applies it. */
-const THEN_RUN = /(?:,? and run|\. Then run|\. Run|, run) $/;
-
 export function forNodeConfig(own: Parts, traced: Traced): Parts {
   const { problem, evidence, written, isQuoted, isComplete } = traced;
   const [{ rule, node, withoutSetting = rule.withoutSetting }] = problem;
@@ -50,24 +47,16 @@ export function forNodeConfig(own: Parts, traced: Traced): Parts {
 }
 
 function asEditOfNode(remedy: Parts, edit: RemedyCommand): Parts {
-  const isRunAt = (index: number): boolean => {
-    const [before, part] = [remedy[index - 1], remedy[index]];
-    const isApply = typeof part === 'object' && part.argv.join(' ') === 'ichor apply' && part.confirm === undefined;
-    return isApply && typeof before === 'string' && THEN_RUN.test(before);
-  };
-  return remedy.flatMap((part, index): Parts => {
-    if (typeof part !== 'string') return isRunAt(index) ? [edit, ')'] : [part];
-    return [inWordsOfConfig(isRunAt(index + 1) ? part.replace(THEN_RUN, ' (') : part)];
+  return remedy.flatMap((part): Parts => {
+    if (typeof part === 'string') return [inWordsOfConfig(part)];
+
+    return isApplyOfEdit(part) ? [' (', edit, ')'] : [part];
   });
 }
 
+/** Exchanges names only: the file's keys for Talos' settings, and the file for the machine config. */
 function inWordsOfConfig(text: string): string {
   return text
-    .replace('After an edit (', 'Edit the machine config (')
-    .replace(
-      'It needs your consent to reboot each control plane.',
-      'Each control plane must then reboot, one at a time.',
-    )
     .replaceAll(/`([^`]+)`/g, (whole, key: string) => SETTING_BEHIND_KEY.get(key) ?? whole)
     .replaceAll(
       /\b(in|of|from|to|If) (?:the (?:cluster )?file|the patches|a patch)(?! system)\b/g,

@@ -48,6 +48,8 @@ export type VolumeChange =
       readonly id: string;
       readonly text: string;
       readonly reasons: readonly string[];
+      /** The only reason is that the volume is too small, and cannot grow. */
+      readonly isTooSmall?: true;
       readonly procedure: readonly string[];
     }
   /** No longer wanted: its document is removed, and its data stays on the disk until it is wiped by name. */
@@ -97,6 +99,7 @@ function planVolumeChange(now: PresentVolume, want: WantedVolume, node: VolumeOw
       id: now.id,
       text: `destroys ${now.id}: ${reasons.join('; ')}`,
       reasons,
+      ...(reasons.length === 1 && reasons[0] === whyTooSmall(now, want) && { isTooSmall: true }),
       procedure: recreateProcedure(now.id, node),
     };
   const target = want.maxSizeBytes;
@@ -137,11 +140,18 @@ function isKnownToDiffer<T extends string | boolean>(present: T | undefined, wan
   return present !== wanted && [present, wanted].every((value) => value !== undefined && value !== '');
 }
 
-function whyWrongSize({ sizeBytes, freeBehindBytes }: PresentVolume, want: WantedVolume): string | undefined {
-  if (sizeBytes === undefined) return undefined;
-  const { maxSizeBytes: max, minSizeBytes: min, grow } = want;
-  if (max !== undefined && isClearlyAbove(sizeBytes, max))
+function whyWrongSize(now: PresentVolume, want: WantedVolume): string | undefined {
+  const [{ sizeBytes }, { maxSizeBytes: max }] = [now, want];
+  if (sizeBytes !== undefined && max !== undefined && isClearlyAbove(sizeBytes, max))
     return `it has ${decimalAndBinarySize(sizeBytes)}, above the maximum of ${decimalAndBinarySize(max)}, and Talos never shrinks a partition`;
+
+  return whyTooSmall(now, want);
+}
+
+function whyTooSmall({ sizeBytes, freeBehindBytes }: PresentVolume, want: WantedVolume): string | undefined {
+  if (sizeBytes === undefined) return undefined;
+
+  const { minSizeBytes: min, grow } = want;
   const growth = grow ? freeBehindBytes : 0n;
   if (min === undefined || growth === undefined || !isClearlyAbove(min, sizeBytes + growth)) return undefined;
   return `it has ${decimalAndBinarySize(sizeBytes)}, below the minimum of ${decimalAndBinarySize(min)}, and ${grow ? 'there is not enough free space that it can grow into' : 'it does not grow'}`;

@@ -25,7 +25,14 @@ import {
 } from '../config/index.ts';
 import { confirmText, consentToken, SYNC_MANIFESTS } from '../core/consent/consent.ts';
 import { isOnlyControlPlane } from '../core/step/admissions.ts';
-import { configOf, type Draft, type NodeDifference, untilAccepted, untilConfirmed, type PendingReason } from '../core/step/draft.ts';
+import {
+  configOf,
+  type Draft,
+  type NodeDifference,
+  untilAccepted,
+  untilConfirmed,
+  type PendingReason,
+} from '../core/step/draft.ts';
 import { settlesDifference } from '../core/step/step-kind.ts';
 import { resolveInstallDisk } from '../volumes/index.ts';
 import { waitingReason } from '../../observe/facts/waiting-reason.ts';
@@ -71,8 +78,7 @@ function whyCarriedLater(
   const feature = difference.mayGo === true ? removedFeatureOf(draft, difference) : undefined;
   if (feature !== undefined)
     return (
-      whyNothingChanges(draft, observed.node) ??
-      untilAccepted([`remove:addon/${feature}`], `it removes ${feature}`)
+      whyNothingChanges(draft, observed.node) ?? untilAccepted([`remove:addon/${feature}`], `it removes ${feature}`)
     );
   const component = upgradeAwaitedBy(draft, observed, difference);
   if (component !== undefined)
@@ -228,10 +234,7 @@ function whyNotApplied(node: string, difference: ConfigDifference, blockers: Cha
     case 'restart':
       return whyBlocked ?? whyNotReady;
     case 'reboot':
-      return (
-        whyBlocked ??
-        untilAccepted([`reboot:${node}`], 'it requires a reboot')
-      );
+      return whyBlocked ?? untilAccepted([`reboot:${node}`], 'it requires a reboot');
     case 'network':
       return whyBlocked ?? (needsConsent ? interruptReason(node) : whyNotReady);
     case 'kubernetes':

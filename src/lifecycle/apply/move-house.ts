@@ -7,6 +7,7 @@ import type { Draft, PlanInput } from '../core/step/draft.ts';
 import { isPrepared, movesOffline, planOfflineMove, planPreparedNodes } from '../network/index.ts';
 import { planShutdownAll, shutDown } from '../power/index.ts';
 import { offlineMoveToken } from '../core/consent/consent.ts';
+import { NOTHING_CHANGED } from '../../base/no-change.ts';
 
 /** Undefined unless such a move is asked for, or has begun. */
 export function planHouseMove(draft: Draft): Plan | undefined {
@@ -42,7 +43,7 @@ export function powersClusterOff({ steps }: Plan): boolean {
 
 export function refusePartialMove(): never {
   throw new IchorError('refused', 'an offline move takes the whole cluster, so it cannot be limited to some nodes', {
-    hint: 'Nothing was changed. Run this again without `--node`.',
+    hint: `${NOTHING_CHANGED} Run this again without \`--node\`.`,
   });
 }
 

@@ -13,6 +13,7 @@ import { applyConfig, validateInstall } from '../bring-up/index.ts';
 import type { Run } from '../core/runner/operation.ts';
 import { type OpenNode, openNode, renderedConfig, specOf } from '../core/step/change-node.ts';
 import { readRunningConfig, refuseDuringTry } from '../core/step/send-config.ts';
+import { NOTHING_CHANGED } from '../../base/no-change.ts';
 
 /** Rejects if a node refuses its config. A node that does not answer, or runs another Talos than the file's, decides when its step sends it. */
 export async function validateOnNodes(run: Run): Promise<void> {
@@ -25,7 +26,7 @@ export async function validateOnNodes(run: Run): Promise<void> {
     if (verdict.kind === 'refused')
       throw new IchorError('refused', `${name} refuses its config: ${verdict.error.message}`, {
         cause: verdict.error,
-        hint: 'Nothing was changed. Correct the setting that `ichor check` warns of.',
+        hint: `${NOTHING_CHANGED} Correct the setting that \`ichor check\` warns of.`,
       });
   }
 }

@@ -11,6 +11,7 @@ import { joiningVersion } from '../kubernetes-upgrade/index.ts';
 import { resolveInstallDisk } from '../volumes/index.ts';
 import { oldestMedium, routeFrom, unknownKinds } from './install-route.ts';
 import { whyNotStartedWith } from './older-install.ts';
+import { NOTHING_CHANGED } from '../../base/no-change.ts';
 
 export function bootMediaFindings(
   cluster: Cluster,
@@ -55,7 +56,7 @@ export function refuseUselessMedia({ cluster, observation, rendered }: PlanInput
   );
   const alternative = hasWorker ? ' To go on without a worker, switch it off.' : '';
   throw new IchorError('refused', errors.map(({ message }) => message).join('; '), {
-    hint: `Nothing was changed. ${[...new Set(errors.map(({ hint }) => hint))].join(' ')}${alternative}`,
+    hint: `${NOTHING_CHANGED} ${[...new Set(errors.map(({ hint }) => hint))].join(' ')}${alternative}`,
   });
 }
 

@@ -6,6 +6,7 @@ import { timeStatusKind } from '../../talos-api/resources/time.ts';
 import { configValues } from '../../talos/config-values.ts';
 import { effectiveConfig } from '../../talos/effective/effective-config.ts';
 import type { OpenNode } from '../core/step/change-node.ts';
+import { NOTHING_CHANGED } from '../../base/no-change.ts';
 
 export function timeServersIn(config: string): readonly string[] {
   return effectiveConfig(configValues(config) ?? []).timeservers;
@@ -22,6 +23,6 @@ export async function refuseSilentTimeServers(
   const why = await whyNoTimeServer(node, servers);
   if (why === undefined) return;
   throw new IchorError('failed', `${node.name} cannot reach any of its new time servers (${why})`, {
-    hint: 'Nothing was changed. Correct the time servers in the file, and run this again.',
+    hint: `${NOTHING_CHANGED} Correct the time servers in the file, and run this again.`,
   });
 }

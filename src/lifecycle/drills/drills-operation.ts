@@ -9,6 +9,7 @@ import { draftOf } from '../core/step/draft.ts';
 import { wouldRepeatHint, planBoot, reboot, restartNode } from '../power/index.ts';
 import { watchDrill } from './drill-node.ts';
 import { readVip, releaseVip, type VipHolder } from './steps/release-vip.ts';
+import { NOTHING_CHANGED } from '../../base/no-change.ts';
 
 export function drillNode({ node }: { readonly node: string }): Operation {
   return {
@@ -20,7 +21,7 @@ export function drillNode({ node }: { readonly node: string }): Operation {
         draft.inventory.target(node);
         const whyUnhealthy = whyClusterNotReady(input.cluster, input.observation);
         if (whyUnhealthy === undefined) return planBoot(draft, node, { drain: false });
-        const hint = 'Nothing was changed. `ichor status` shows details.';
+        const hint = `${NOTHING_CHANGED} \`ichor status\` shows details.`;
         throw new IchorError('refused', `cannot run a drill on ${node} now: ${whyUnhealthy}`, { hint });
       }),
     measure: (run) => watchReboot(run, node),

@@ -13,6 +13,7 @@ import { draftOf } from '../core/step/draft.ts';
 import { ESTIMATES_MS } from '../core/step/estimates.ts';
 import { planDefragmentation, readMembers } from './defrag-operation.ts';
 import { disarmAlarm } from './steps/disarm-alarm.ts';
+import { NOTHING_CHANGED } from '../../base/no-change.ts';
 
 export function clearAlarms(): Operation<readonly MemberReport[]> {
   return {
@@ -60,7 +61,7 @@ function corruptAlarmError(members: readonly MemberReport[]): IchorError {
     'refused',
     `etcd has the alarm CORRUPT, raised for ${names.join(', ')}: disarming would let it serve wrong data`,
     {
-      hint: 'Nothing was changed. Replace that member as `ichor doctor etcd-corrupt` describes, or restore a backup.',
+      hint: `${NOTHING_CHANGED} Replace that member as \`ichor doctor etcd-corrupt\` describes, or restore a backup.`,
     },
   );
 }
@@ -77,7 +78,7 @@ function refuseWithoutRoom(members: readonly MemberReport[]): void {
     'refused',
     `etcd on ${full.node} uses ${decimalSize(full.usedBytes)} of its quota of ${decimalSize(full.quotaBytes)}: a defragmentation would not free enough`,
     {
-      hint: `Nothing was changed. Patch \`cluster.etcd.extraArgs.quota-backend-bytes\` to "${larger}" and run \`ichor apply\`: it reboots the control planes one at a time, and clears the alarm.`,
+      hint: `${NOTHING_CHANGED} Patch \`cluster.etcd.extraArgs.quota-backend-bytes\` to "${larger}" and run \`ichor apply\`: it reboots the control planes one at a time, and clears the alarm.`,
     },
   );
 }

@@ -11,6 +11,7 @@ import { onNode, openNode } from '../core/step/change-node.ts';
 import { draftOf, type Draft, type PlanInput } from '../core/step/draft.ts';
 import { defineStep, done, due, pending } from '../core/step/step-kind.ts';
 import type { NodeStep } from '../core/step/step.ts';
+import { NOTHING_CHANGED } from '../../base/no-change.ts';
 
 export function defrag(): Operation<readonly MemberReport[]> {
   return {
@@ -44,7 +45,7 @@ export function planDefragmentation(draft: Draft, members: readonly MemberReport
   // All members must be healthy, because a member is unavailable while it is defragmented.
   if (size === 0 || voters.filter(({ healthy }) => healthy).length < size)
     throw new IchorError('refused', 'not every member of etcd answers and is healthy', {
-      hint: 'Nothing was changed. `ichor status` shows the members.',
+      hint: `${NOTHING_CHANGED} \`ichor status\` shows the members.`,
     });
   for (const { node } of voters.toSorted((one, other) => Number(one.node === leader) - Number(other.node === leader)))
     defragmentEtcd.add(draft, {

@@ -19,6 +19,7 @@ import { specOf } from '../core/step/change-node.ts';
 import { probeSetting, readyNodes } from '../core/step/probe-setting.ts';
 import type { StepContext } from '../core/step/step-context.ts';
 import { kubernetesNodeOf } from '../../observe/facts/kubernetes.ts';
+import { LATER_NODES_UNCHANGED } from '../../base/no-change.ts';
 
 /** Every control plane tests, and so many workers. */
 const MAX_WORKERS = 5;
@@ -168,6 +169,6 @@ function faultsText(faults: readonly Fault[]): string {
 
 function closedError(name: string, faults: readonly Fault[]): IchorError {
   return new IchorError('failed', `the new firewall of ${name} was not kept: ${faultsText(faults)}`, {
-    hint: 'Allow that traffic with a NetworkRuleConfig, from the address that each node or pod sends from, and run this again. Later nodes were not changed.',
+    hint: `Allow that traffic with a NetworkRuleConfig, from the address that each node or pod sends from, and run this again. ${LATER_NODES_UNCHANGED}`,
   });
 }

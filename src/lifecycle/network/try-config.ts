@@ -23,6 +23,7 @@ import { TRY_MS, tryConfig } from '../core/step/send-config.ts';
 import { withGatewaysPreferred } from './shadowed-gateway.ts';
 import type { ActionOutcome, StepContext } from '../core/step/step-context.ts';
 import { FIREWALL } from '../../talos/settings/rows/network.ts';
+import { LATER_NODES_UNCHANGED } from '../../base/no-change.ts';
 
 interface Keeping {
   /** The Kubernetes Node name. Without it, nothing that needs Kubernetes is tested. */
@@ -96,7 +97,7 @@ async function tryInstead(name: string, variant: string, goal: Goal, context: St
     why = outcome.why;
   }
   throw new IchorError('failed', `${name} has not kept its new network. It last waited for: ${why}`, {
-    hint: `Correct the gateway of ${name} in the file, and run this again. Later nodes were not changed.`,
+    hint: `Correct the gateway of ${name} in the file, and run this again. ${LATER_NODES_UNCHANGED}`,
   });
 }
 

@@ -32,6 +32,7 @@ import { bootMarkOf, powerCycleStep } from './steps/power-cycle.ts';
 import { powerOffStep, type CutArguments } from './steps/power-off.ts';
 import { powerOnStep, type PowerArguments } from './steps/power-on.ts';
 import { WIPE_OLD_TALOS } from '../../reference/start-over.ts';
+import { NOTHING_CHANGED } from '../../base/no-change.ts';
 
 interface SwitchableMachine extends Binding {
   readonly node: NodeSpec;
@@ -152,7 +153,7 @@ export function planNetworkWipe(draft: Draft, name: string, from: 'pxe' | 'http'
   if (seen.reached.kind === 'maintenance') return;
   const refuse = (why: string, hint: string): IchorError =>
     new IchorError('refused', `${name} is not wiped from the network: ${why}`, {
-      hint: `Nothing was changed. ${hint}`,
+      hint: `${NOTHING_CHANGED} ${hint}`,
     });
   if (isAnswering(seen))
     throw refuse('it answers', `\`ichor reset ${shellWord(name)}\` drains and wipes a node that answers.`);

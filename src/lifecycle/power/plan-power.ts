@@ -40,6 +40,7 @@ import { afterLeftovers, planLeftovers } from '../core/precautions/leftovers.ts'
 import { orderDisruptions } from '../core/plan/disruption-order.ts';
 import { optional } from '../../base/record.ts';
 import { HOSTNAME } from '../../talos/settings/rows/network.ts';
+import { NOTHING_CHANGED } from '../../base/no-change.ts';
 
 export function planBoot(draft: Draft, name: string, args: { readonly drain?: false } = {}): readonly Finding[] {
   return addBoot(draft, restartNode, draft.inventory.target(name), args);
@@ -72,7 +73,7 @@ export function planRollback(
   const target = draft.inventory.target(name);
   if (isContainer(target.spec))
     throw new IchorError('refused', `${name} is a container, which has no previous image to boot`, {
-      hint: 'Nothing was changed. Recreate the container from the earlier image with the same volumes, and set that version as `talos:`.',
+      hint: `${NOTHING_CHANGED} Recreate the container from the earlier image with the same volumes, and set that version as \`talos:\`.`,
     });
   const etcd = planEtcdRollback(draft, target.seen);
   const into = grubRollbackTarget(target.seen) ?? rollbackTarget(target.seen);
@@ -200,7 +201,7 @@ function addBoot(
 export function refuseStagedHostname({ node, facts }: NodeObservation): void {
   if (valueOf(facts.config)?.wantedStored?.some(HOSTNAME.is) !== true) return;
   throw new IchorError('refused', `${node} would come back with its new name: an earlier run has begun to rename it`, {
-    hint: `Nothing was changed. ${confirmText([`rename:${node}`], 'ichor apply')} finishes that, with a reboot.`,
+    hint: `${NOTHING_CHANGED} ${confirmText([`rename:${node}`], 'ichor apply')} finishes that, with a reboot.`,
   });
 }
 
@@ -217,7 +218,7 @@ function refusePreparedMove({ node, facts }: NodeObservation): void {
     'refused',
     `${node} would boot with the network of another place: an earlier run has prepared its move`,
     {
-      hint: 'Nothing was changed. `ichor plan` says how to continue or cancel the move.',
+      hint: `${NOTHING_CHANGED} \`ichor plan\` says how to continue or cancel the move.`,
     },
   );
 }

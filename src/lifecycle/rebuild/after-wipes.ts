@@ -32,6 +32,7 @@ import { predictsFailure, RULES } from '../../reference/rules/rules.ts';
 import { outcomeOf, traitsOf } from '../core/step/step-kind.ts';
 import { volumesWithoutRoom } from './room-after-wipe.ts';
 import { gainedDefaultFindings } from './gained-defaults.ts';
+import { NOTHING_CHANGED } from '../../base/no-change.ts';
 
 const WIPED = 'it is wiped';
 
@@ -125,7 +126,7 @@ function refusalFor(errors: readonly Pick<Finding, 'message' | 'hint'>[]): Ichor
   const hints = [...new Set(errors.flatMap(({ hint }) => hint ?? []))].join(' ');
 
   return new IchorError('refused', `the rebuild would fail after the wipe: ${reasons}`, {
-    hint: `Nothing was changed. ${hints}`.trim(),
+    hint: `${NOTHING_CHANGED} ${hints}`.trim(),
   });
 }
 

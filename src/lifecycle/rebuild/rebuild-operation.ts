@@ -44,6 +44,7 @@ import {
 } from '../add-ons/index.ts';
 import { memoizeByObject } from '../../base/once.ts';
 import { validateBeforeWipe } from './validate-before-wipe.ts';
+import { NOTHING_CHANGED } from '../../base/no-change.ts';
 
 export interface RebuildWork {
   /** Wipes the whole system disk of bare-metal nodes, which then install from their boot medium. */
@@ -185,7 +186,7 @@ function isWiping({ steps }: Plan): boolean {
 function refuseDuringClusterRebuild({ cluster, observation }: PlanInput): void {
   if (!observation.nodes.some((seen) => rebuildMarkOn(seen) === 'cluster')) return;
   throw new IchorError('refused', `a rebuild of all of ${cluster.name} has not finished`, {
-    hint: 'Nothing was changed. Finish it first: `ichor apply`.',
+    hint: `${NOTHING_CHANGED} Finish it first: \`ichor apply\`.`,
   });
 }
 

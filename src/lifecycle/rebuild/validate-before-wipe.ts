@@ -11,6 +11,7 @@ import { applyConfig, configToInstall, validateInstall } from '../bring-up/index
 import type { Run } from '../core/runner/operation.ts';
 import { specOf } from '../core/step/change-node.ts';
 import type { Step } from '../core/step/step.ts';
+import { NOTHING_CHANGED } from '../../base/no-change.ts';
 
 type Install = ReturnType<typeof applyConfig.among>[number];
 
@@ -87,6 +88,6 @@ function checkByTables({ parts: { tools }, plan }: Run, install: Install): void 
 
 function refusal(node: string, problems: readonly string[], remark = ''): IchorError {
   return new IchorError('refused', `${node} would refuse its config after the wipe: ${problems.join('; ')}`, {
-    hint: `Nothing was changed. Correct the setting; \`ichor render --node ${node}\` shows the config of a new machine. ${remark}`.trim(),
+    hint: `${NOTHING_CHANGED} Correct the setting; \`ichor render --node ${node}\` shows the config of a new machine. ${remark}`.trim(),
   });
 }

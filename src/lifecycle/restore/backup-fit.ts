@@ -15,6 +15,7 @@ import { configValues } from '../../talos/config-values.ts';
 import { effectiveConfig } from '../../talos/effective/effective-config.ts';
 import { secretsKeysIn } from '../../talos/secrets-keys.ts';
 import { textsIn } from './old-cas.ts';
+import { NOTHING_CHANGED } from '../../base/no-change.ts';
 
 /** A control plane as it will be when etcd starts: with the config that it runs, or that it is about to get. */
 export interface ControlPlaneSetup {
@@ -105,5 +106,5 @@ function minorsAhead(runs: string | undefined, stored: string | undefined): numb
 }
 
 function refusal(message: string, hint: string): IchorError {
-  return new IchorError('refused', message, { hint: `Nothing was changed. ${hint}` });
+  return new IchorError('refused', message, { hint: `${NOTHING_CHANGED} ${hint}` });
 }

@@ -31,6 +31,7 @@ import {
   revokeOldTokens,
 } from './steps/restore-steps.ts';
 import { requireFact } from '../../observe/facts/required-fact.ts';
+import { NOTHING_CHANGED } from '../../base/no-change.ts';
 
 export interface RestoreSource {
   readonly path: string;
@@ -174,7 +175,7 @@ function firstControlPlane(draft: Draft, { choice }: RestoreSource, others: read
   const first = candidates.find((one) => reviewedSteps?.has(`recover-etcd/${nameOf(one)}`)) ?? candidates[0];
   if (first !== undefined) return first;
   throw new IchorError('unreachable', 'no control plane answers', {
-    hint: 'Nothing was changed. `ichor discover` lists the machines that answer; set any new MACs or addresses in the cluster file.',
+    hint: `${NOTHING_CHANGED} \`ichor discover\` lists the machines that answer; set any new MACs or addresses in the cluster file.`,
   });
 }
 
@@ -237,7 +238,7 @@ function refuseOtherEtcd({ inventory }: Draft, planes: readonly ObservedNode[]):
       : `${unlistedMember.name} is a member of etcd, and not in the file`;
   if (why !== undefined)
     throw new IchorError('refused', `${why}: a restore would start a second etcd`, {
-      hint: 'Nothing was changed. Add each running control plane to the cluster file, or switch it off for good.',
+      hint: `${NOTHING_CHANGED} Add each running control plane to the cluster file, or switch it off for good.`,
     });
 }
 
@@ -256,7 +257,7 @@ function refuseHiddenEtcd({ inventory: { etcd }, input }: Draft): void {
       'refused',
       `${hiddenEtcdText(hiding)}: that data would start a second etcd beside the restored one`,
       {
-        hint: `Nothing was changed. Wipe the disk, or send the config with \`ichor apply --node ${hiding.join(',')}\` and interrupt that command when it waits for etcd. Then run this again.`,
+        hint: `${NOTHING_CHANGED} Wipe the disk, or send the config with \`ichor apply --node ${hiding.join(',')}\` and interrupt that command when it waits for etcd. Then run this again.`,
       },
     );
 }

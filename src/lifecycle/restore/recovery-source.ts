@@ -7,6 +7,7 @@ import { hasEtcd, hiddenEtcdText, isResetting, mayHideEtcd } from '../../observe
 import type { Observation } from '../../observe/facts/observation.ts';
 import { etcdOf } from '../../observe/inventory/etcd.ts';
 import type { PlanInput } from '../core/step/draft.ts';
+import { NOTHING_CHANGED } from '../../base/no-change.ts';
 
 interface RecoverySource {
   /** The result of verifying the etcd database that will be restored. */
@@ -25,7 +26,7 @@ export async function readRecoverySource(
   if (database?.kind === 'whole') return { look: database };
   if (database !== undefined)
     throw new IchorError('invalid-input', `${file.path} ${database.why}`, {
-      hint: 'Nothing was changed. Specify another snapshot. To use the database that a control plane still has, specify a file that does not exist.',
+      hint: `${NOTHING_CHANGED} Specify another snapshot. To use the database that a control plane still has, specify a file that does not exist.`,
     });
   const nodes = survivorsIn(observation);
   if (nodes.length === 0) throw noDataError(file.path, observation);
@@ -35,7 +36,7 @@ export async function readRecoverySource(
   );
   if (newest !== undefined) return { look: { ...newest.database, takenAt: now, modifiedAt: now }, isUnsaved: true };
   throw new IchorError('failed', problems.join('; '), {
-    hint: 'Nothing was changed. Run this again, or specify an existing snapshot with `--snapshot`.',
+    hint: `${NOTHING_CHANGED} Run this again, or specify an existing snapshot with \`--snapshot\`.`,
   });
 }
 
@@ -64,7 +65,7 @@ function refuseRunningEtcd(observation: Observation): void {
   if (liveEvidence === undefined) return;
   const why = size > 0 ? 'there is nothing to recover' : 'a recovery would start a second etcd';
   throw new IchorError('refused', `${liveEvidence}: ${why}`, {
-    hint: 'Nothing was changed. Add each running control plane to the cluster file, or switch it off for good. While etcd has quorum, `ichor apply` brings the others back, and `ichor restore` rolls etcd back to a backup.',
+    hint: `${NOTHING_CHANGED} Add each running control plane to the cluster file, or switch it off for good. While etcd has quorum, \`ichor apply\` brings the others back, and \`ichor restore\` rolls etcd back to a backup.`,
   });
 }
 
@@ -76,7 +77,7 @@ function noDataError(path: string, { nodes }: Observation): IchorError {
     });
   if (nodes.every(({ facts }) => facts.etcd.kind === 'unread'))
     return new IchorError('unreachable', 'no control plane answers', {
-      hint: 'Nothing was changed. `ichor status` shows the state of each control plane.',
+      hint: `${NOTHING_CHANGED} \`ichor status\` shows the state of each control plane.`,
     });
   return new IchorError('not-found', `${path} does not exist, and no control plane has etcd data to save`, {
     hint: 'Specify an existing snapshot. Without one you can only start an empty cluster: `ichor apply`.',

@@ -28,6 +28,7 @@ import { planRestore, wipedMemberOf, type RestoreSource } from './plan-restore.t
 import { readRecoverySource, recoveryNote } from './recovery-source.ts';
 import { volumesAfterInstall } from '../volumes/index.ts';
 import { isOtherKubernetesCa, unknownCertificates } from './old-cas.ts';
+import { NOTHING_CHANGED } from '../../base/no-change.ts';
 
 export interface RestoreFacts {
   /** The result of verifying the etcd database that will be restored. */
@@ -192,7 +193,7 @@ async function readControlPlanes(
     const config = node && (await readActiveMachineConfig(node.session, node.options))?.text;
     if (node === undefined || config === undefined)
       throw new IchorError('unreachable', `the config of ${name} cannot be read`, {
-        hint: 'Nothing was changed. Run this again.',
+        hint: `${NOTHING_CHANGED} Run this again.`,
       });
     return { node: name, talos: (await node.session.version(node.options)).tag, config };
   });

@@ -11,6 +11,7 @@ import { interruptionOf, isUnsent, nodesOfRotation, obstacleOf, planStrayCas } f
 import { planRotation } from './rotation-steps.ts';
 import { restartWorkloads } from './steps/rotation-objects.ts';
 import { finishSecrets } from './steps/rotation-tasks.ts';
+import { NOTHING_CHANGED } from '../../base/no-change.ts';
 
 export interface RotateOptions {
   readonly secret: SecretName | 'all';
@@ -41,7 +42,7 @@ export function rotate({ secret, dropsOld = false }: RotateOptions): Operation<R
         const obstacle = obstacleOf(change, nodes, rotation);
         if (obstacle === undefined) return true;
         if (secret !== 'all' || (rotation.isResumed && !isUnsent(change, nodes)))
-          throw new IchorError('refused', obstacle.message, { hint: `Nothing was changed. ${obstacle.hint}` });
+          throw new IchorError('refused', obstacle.message, { hint: `${NOTHING_CHANGED} ${obstacle.hint}` });
         const message = `the ${SECRET_TITLES[change.name]} is not rotated: ${obstacle.message}`;
         draft.findings.push({ severity: 'warning', rule: NOT_ROTATED, message, hint: obstacle.hint });
         return false;

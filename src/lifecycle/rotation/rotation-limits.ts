@@ -11,6 +11,7 @@ import type { Draft } from '../core/step/draft.ts';
 import { secretStateOn, canHoldOldAndNew, controlPlanesIn, rebootsForToken } from './rotation-steps.ts';
 import { enablesKubeSpan } from '../../observe/facts/rotation.ts';
 import { bundleRefusal, unknownTalosCaMessage, strayCas } from '../core/plan/bundle.ts';
+import { NOTHING_CHANGED } from '../../base/no-change.ts';
 
 /** The nodes that take part. A node that missed a step would be locked out, so a rotation begins only when all of them answer. */
 export function nodesOfRotation({ inventory, input }: Draft, isResumed: boolean): readonly Binding[] {
@@ -20,7 +21,7 @@ export function nodesOfRotation({ inventory, input }: Draft, isResumed: boolean)
       'refused',
       `${unlisted.name} belongs to the cluster and is not in the file: the rotation would lock it out`,
       {
-        hint: `Nothing was changed. Add the node to the cluster file, or remove it with \`ichor remove ${shellWord(unlisted.name)}\`.`,
+        hint: `${NOTHING_CHANGED} Add the node to the cluster file, or remove it with \`ichor remove ${shellWord(unlisted.name)}\`.`,
       },
     );
   // A machine in maintenance has no secrets, and gets the new ones with its config.
@@ -37,18 +38,18 @@ export function nodesOfRotation({ inventory, input }: Draft, isResumed: boolean)
         'unreachable',
         `${spec.name} does not answer (${rotation.why}): the rotation would lock it out`,
         {
-          hint: `Nothing was changed. Bring the node back, or remove it with \`ichor remove ${shellWord(spec.name)}\`.`,
+          hint: `${NOTHING_CHANGED} Bring the node back, or remove it with \`ichor remove ${shellWord(spec.name)}\`.`,
         },
       );
     if (rotation.value.hasStaged)
       throw new IchorError('refused', `${spec.name} runs a config that differs from the one for its next boot`, {
-        hint: `Nothing was changed. \`ichor apply\` finishes an interrupted change; \`ichor reboot ${shellWord(spec.name)}\` applies a staged config.`,
+        hint: `${NOTHING_CHANGED} \`ichor apply\` finishes an interrupted change; \`ichor reboot ${shellWord(spec.name)}\` applies a staged config.`,
       });
   }
   const whyUnhealthy = whyClusterNotReady(input.cluster, input.observation);
   if (whyUnhealthy === undefined) return nodes;
   throw new IchorError('refused', `a rotation needs a healthy control plane: ${whyUnhealthy}`, {
-    hint: 'Nothing was changed. `ichor status` shows what is wrong.',
+    hint: `${NOTHING_CHANGED} \`ichor status\` shows what is wrong.`,
   });
 }
 

@@ -23,7 +23,12 @@ interface Removal {
 }
 
 /** The node may lose its iSCSI volumes or GPU at the next boot. The `subject` is the config that the file still has for these extensions. */
-export function lostExtensions({ node, drift, wanted, config }: Removal): readonly (CatalogFinding & { readonly subject?: string })[] {
+export function lostExtensions({
+  node,
+  drift,
+  wanted,
+  config,
+}: Removal): readonly (CatalogFinding & { readonly subject?: string })[] {
   const { removed } = drift.extensions;
   if (removed.length === 0) return [];
   const [gone, kept] = [removed.map(shortName), (wanted.extensions ?? []).map(shortName)];
@@ -39,7 +44,10 @@ export function lostExtensions({ node, drift, wanted, config }: Removal): readon
       message: `${node} runs ${removed.join(', ')}, and the image that the file asks for does not have ${them}: the upgrade removes ${them}${orphansText}`,
       ...(orphans.length === 0
         ? { hint: `To keep ${them}: image: { extensions+: [${removed.join(', ')}] }` }
-        : { subject: orphans.join(', '), hint: `Remove that config too, or list ${them} under \`image.extensions\` again.` }),
+        : {
+            subject: orphans.join(', '),
+            hint: `Remove that config too, or list ${them} under \`image.extensions\` again.`,
+          }),
     },
   ];
 }

@@ -13,6 +13,7 @@ import { byRule } from '../../reference/rules/rules.ts';
 import { isContentLink } from '../../spec/lint/disk-choice.ts';
 import { findingAboutNode } from '../core/step/node-finding.ts';
 import { contentLinkOf, resolveInstallDisk, type InstallingNode } from '../volumes/index.ts';
+import { NOTHING_CHANGED } from '../../base/no-change.ts';
 
 /** What stands in the way of the node's next install. Empty unless the draft wipes its system disk. */
 export function nextInstallFindings(draft: Draft, node: NodeSpec): readonly Finding[] {
@@ -86,7 +87,7 @@ export function checkNextInstall(draft: Draft, name: string): readonly Finding[]
     'refused',
     `the install after the wipe would fail: ${errors.map(({ message }) => message).join('; ')}`,
     {
-      hint: `Nothing was changed. ${errors.map(({ hint }) => hint).join(' ')} To wipe it anyway, add ${confirmText([`skip:${subject}`])}.`,
+      hint: `${NOTHING_CHANGED} ${errors.map(({ hint }) => hint).join(' ')} To wipe it anyway, add ${confirmText([`skip:${subject}`])}.`,
     },
   );
 }

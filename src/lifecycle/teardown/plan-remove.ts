@@ -14,6 +14,7 @@ import { addMemberRemoval, addNodeRemoval } from '../membership/index.ts';
 import { shutDown } from '../power/index.ts';
 import { planVmDeletion, planVmPreparation, planVmStop } from '../vms/index.ts';
 import { planReset, type ResetWork } from './plan-reset.ts';
+import { NOTHING_CHANGED } from '../../base/no-change.ts';
 
 export function planRemove(draft: Draft, name: string, keepsDisk: boolean, deletesVm = false): readonly Finding[] {
   if (!deletesVm) return planLeaving(draft, name, { keepsDisk });
@@ -48,13 +49,13 @@ export function planLeaving(
   const { spec: node, seen, member, registered } = binding;
   if (node.role === 'controlplane' && !draft.inventory.etcd.voters.some(({ healthy }) => healthy))
     throw new IchorError('unreachable', `${name} cannot be removed from the cluster: etcd has no quorum`, {
-      hint: 'Nothing was changed. Bring the control planes back first.',
+      hint: `${NOTHING_CHANGED} Bring the control planes back first.`,
     });
   const isThere = isTarget(binding);
   const isUnseen = !isThere && seen.reached.kind !== 'maintenance' && (member ?? registered) !== undefined;
   if (hasOpenPort(seen) && registered?.ready === true)
     throw new IchorError('refused', `${name} still runs, but its Talos API does not answer`, {
-      hint: 'Nothing was changed. Restart the node so that it can leave the cluster by itself, or switch it off for good. Then run this again.',
+      hint: `${NOTHING_CHANGED} Restart the node so that it can leave the cluster by itself, or switch it off for good. Then run this again.`,
     });
   const loss = `${name} does not answer, so it cannot leave by itself: if it boots from its old disk again, it will disturb the cluster`;
   const hint = 'Switch the node on, unless it is gone for good.';
@@ -112,10 +113,10 @@ function addShutdown(draft: Draft, node: MachineSpec, seen: NodeObservation): vo
     throw new IchorError('refused', `etcd would have no quorum to remove ${node.name} once that node is off`, {
       hint:
         voters < controlPlanes(fleetOf(draft.input)).length
-          ? 'Nothing was changed. Bring the other control planes back first.'
+          ? `${NOTHING_CHANGED} Bring the other control planes back first.`
           : voters === 1
-            ? 'Nothing was changed. Add another control plane first.'
-            : 'Nothing was changed. Without `--keep-disk` the node leaves etcd by itself before it is wiped.',
+            ? `${NOTHING_CHANGED} Add another control plane first.`
+            : `${NOTHING_CHANGED} Without \`--keep-disk\` the node leaves etcd by itself before it is wiped.`,
     });
   shutDown.add(draft, {
     node: node.name,

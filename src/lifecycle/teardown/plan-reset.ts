@@ -18,6 +18,7 @@ import { planIsoInsertion } from '../vms/index.ts';
 import { osdLabelFindings } from './ceph-disks.ts';
 import { findTarget, SYSTEM_VOLUMES, type Target } from './reset-target.ts';
 import { resetNode, type ResetEnd } from './steps/reset-node.ts';
+import { NOTHING_CHANGED } from '../../base/no-change.ts';
 
 export interface ResetWork {
   readonly node: string;
@@ -116,7 +117,7 @@ function isResetAlready({ inventory }: Draft, { node: name, what, off }: ResetWo
     'refused',
     `${name} is in maintenance mode and cannot be reset: ${what.join(', ') || 'EPHEMERAL'} stays as it is`,
     {
-      hint: `Nothing was changed. Give the machine a config with \`ichor apply\` first, or use \`talosctl wipe disk DISK --insecure -n ${present.reached.address}\`.`,
+      hint: `${NOTHING_CHANGED} Give the machine a config with \`ichor apply\` first, or use \`talosctl wipe disk DISK --insecure -n ${present.reached.address}\`.`,
     },
   );
 }
@@ -180,14 +181,14 @@ function refuseStuckMember(draft: Draft, seen: NodeObservation, isForGood: boole
   const etcd = valueOf(seen.facts.etcd);
   if (etcd?.kind === 'silent' && lacksQuorum(draft, seen))
     throw new IchorError('refused', `${seen.node} cannot leave etcd, which has no quorum`, {
-      hint: `Nothing was changed. Bring the other control planes back first. If they are gone for good, \`ichor backup\` saves what is left, and \`ichor restore FILE\` starts etcd from it. ${GIVE_UP_HINT}`,
+      hint: `${NOTHING_CHANGED} Bring the other control planes back first. If they are gone for good, \`ichor backup\` saves what is left, and \`ichor restore FILE\` starts etcd from it. ${GIVE_UP_HINT}`,
     });
   if (etcd?.kind !== 'member' || etcd.self.learner) return;
   const voters = draft.inventory.etcd.votersWith(seen.node);
   const force = `\`${isForGood ? `ichor reset ${seen.node} ` : ''}--no-graceful\` wipes it anyway`;
   if (voters === 1)
     throw new IchorError('refused', `${seen.node} is the only member of etcd, so it cannot leave`, {
-      hint: `Nothing was changed. ${force}, which deletes all Kubernetes data. Ichor takes a backup first, for \`ichor restore\`. ${GIVE_UP_HINT}`,
+      hint: `${NOTHING_CHANGED} ${force}, which deletes all Kubernetes data. Ichor takes a backup first, for \`ichor restore\`. ${GIVE_UP_HINT}`,
     });
   const planes = controlPlanes(input.cluster);
   const up = input.observation.nodes.filter((other) => other.node !== seen.node && isVoter(other)).length;
@@ -201,7 +202,7 @@ function refuseStuckMember(draft: Draft, seen: NodeObservation, isForGood: boole
     'refused',
     `etcd would not let ${seen.node} leave: ${away.join(', ')} ${plural(away.length, 'is', 'are')} unavailable`,
     {
-      hint: `Nothing was changed. A member can leave a three-member etcd only while all three are up: bring the others back first. ${GIVE_UP_HINT}`,
+      hint: `${NOTHING_CHANGED} A member can leave a three-member etcd only while all three are up: bring the others back first. ${GIVE_UP_HINT}`,
     },
   );
 }

@@ -19,6 +19,7 @@ import { SYSTEM_VOLUMES } from './reset-target.ts';
 import { awaitMachine, isSettled } from './steps/await-machine.ts';
 import { hasNewDisk, isHalfReplaced, mayReplaceUnseen, ownVm, unseenDiskText } from './teardown-vm.ts';
 import { reachabilityAfterWipeFindings } from './way-back.ts';
+import { NOTHING_CHANGED } from '../../base/no-change.ts';
 
 export interface Teardown {
   /** The machines get a config again. */
@@ -87,7 +88,7 @@ export function checkReachableAfterWipe(draft: Draft, node: NodeSpec, { off, who
     !requestConsent(draft, { action: 'skip', subject, node: node.name, loss, need: 'override' })
   )
     throw new IchorError('refused', obstacles.map(({ message }) => message).join('; '), {
-      hint: `Nothing was changed. ${obstacles.map(({ hint }) => hint).join(' ')} If you can bring the machine back yourself, add ${confirmText([`skip:${subject}`])}.`,
+      hint: `${NOTHING_CHANGED} ${obstacles.map(({ hint }) => hint).join(' ')} If you can bring the machine back yourself, add ${confirmText([`skip:${subject}`])}.`,
     });
   draft.findings.push(...findings.map((finding) => ({ ...finding, severity: 'warning' as const })));
 }

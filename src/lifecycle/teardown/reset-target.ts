@@ -10,6 +10,7 @@ import {
 } from '../../observe/facts/observation.ts';
 import { directoryVolumes } from '../../observe/facts/volumes.ts';
 import { requireFact } from '../../observe/facts/required-fact.ts';
+import { NOTHING_CHANGED } from '../../base/no-change.ts';
 
 export interface Target {
   /** `volumes`, `disks` and `systemDisk` are the targets in the Talos request. */
@@ -78,7 +79,7 @@ function disksWipedWithSystemDisk(seen: NodeObservation, named: readonly string[
 function volumesOf({ node, facts }: NodeObservation): readonly ObservedVolume[] {
   if (facts.volumes.kind === 'read') return facts.volumes.value;
   throw new IchorError('unreachable', `Ichor cannot tell what ${node} would lose: ${facts.volumes.why}`, {
-    hint: 'Nothing was changed. Run this again.',
+    hint: `${NOTHING_CHANGED} Run this again.`,
   });
 }
 
@@ -103,7 +104,7 @@ function resolveTargetName(seen: NodeObservation, name: string): ResolvedTarget 
     if (disk.devPath !== systemPath) return { disk: disk.devPath, ...known };
     if (name === 'system-disk') return { systemDisk: true, ...known };
     throw new IchorError('refused', `${name} is the system disk of ${seen.node}`, {
-      hint: 'Nothing was changed. To wipe the system disk, specify `system-disk`.',
+      hint: `${NOTHING_CHANGED} To wipe the system disk, specify \`system-disk\`.`,
     });
   }
   const volume = (valueOf(seen.facts.volumes) ?? []).find(

@@ -30,6 +30,7 @@ import {
 } from './plan-teardown.ts';
 import { removeRebuildMarks } from './steps/await-machine.ts';
 import { ownVm, planVmWipe } from './teardown-vm.ts';
+import { NOTHING_CHANGED } from '../../base/no-change.ts';
 
 export interface ClusterTeardown extends Teardown {
   /** Workers that are not wiped. */
@@ -154,7 +155,7 @@ function refuseUnlisted(draft: Draft): void {
       'refused',
       `${input.cluster.name} also runs on ${running.join(', ')}, which ${input.cluster.file} does not describe`,
       {
-        hint: 'Nothing was changed. Add each of these nodes to the cluster file, or remove it with `ichor remove NODE`.',
+        hint: `${NOTHING_CHANGED} Add each of these nodes to the cluster file, or remove it with \`ichor remove NODE\`.`,
       },
     );
   for (const { name } of inventory.unlisted.filter(({ member }) => member !== undefined)) {

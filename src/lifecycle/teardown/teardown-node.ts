@@ -23,6 +23,7 @@ import {
 import { isSettled } from './steps/await-machine.ts';
 import { keptDisks, ownVm, planVmWipe } from './teardown-vm.ts';
 import { shellWord } from '../../base/shell-word.ts';
+import { NOTHING_CHANGED } from '../../base/no-change.ts';
 
 /** Always backs up etcd before the wipe, even for a worker. */
 export function planNodeTeardown(draft: Draft, node: NodeSpec, work: Teardown): void {
@@ -75,7 +76,7 @@ function planVm(draft: Draft, node: NodeSpec, work: Teardown): void {
   if (machine === undefined) return;
   if (machine.isRunning && 'why' in binding.seen.reached && binding.registered?.ready === true)
     throw new IchorError('refused', `${node.name} still runs pods, but its Talos API does not answer`, {
-      hint: 'Nothing was changed. Drain the node with kubectl and stop its VM, then run this again.',
+      hint: `${NOTHING_CHANGED} Drain the node with kubectl and stop its VM, then run this again.`,
     });
   planVmPreparation(draft, node.name, 'replace');
   if (isTarget(binding))
@@ -99,7 +100,7 @@ function refuseLastCopy({ input: { cluster }, inventory }: Draft, { name, role }
     'refused',
     `${name} may have the last copy of etcd: ${isOnly ? 'it is the only control plane' : 'no other control plane has a working etcd'}`,
     {
-      hint: `Nothing was changed. ${isOnly ? alone : 'Bring the other control planes back first. '}To wipe the whole cluster, run \`ichor ${verb}\` without --node.`,
+      hint: `${NOTHING_CHANGED} ${isOnly ? alone : 'Bring the other control planes back first. '}To wipe the whole cluster, run \`ichor ${verb}\` without --node.`,
     },
   );
 }

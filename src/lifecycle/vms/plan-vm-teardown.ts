@@ -16,6 +16,7 @@ import { requestConsent, type Draft } from '../core/step/draft.ts';
 import { ESTIMATES_MS } from '../core/step/estimates.ts';
 import { deleteVm, prepareVm, replaceSystemDisk, stopVm, type VmArguments } from './steps/vm-teardown.ts';
 import { dataLoss } from '../core/consent/consent.ts';
+import { NOTHING_CHANGED } from '../../base/no-change.ts';
 
 export interface VmWork {
   readonly because?: string;
@@ -88,7 +89,7 @@ export function planSystemDiskReplacement(draft: Draft, node: string, work: VmWo
   const system = machine.disks.find(({ role }) => role === 'system');
   if (system === undefined)
     throw new IchorError('refused', `VM ${machine.vmid} of ${node} does not boot from a disk that it owns`, {
-      hint: 'Nothing was changed. Check the boot order of the VM in Proxmox.',
+      hint: `${NOTHING_CHANGED} Check the boot order of the VM in Proxmox.`,
     });
   refuseUnclearInstall(draft, node, machine, system);
   replaceSystemDisk.add(draft, {
@@ -124,7 +125,7 @@ function refuseUnclearInstall({ input }: Draft, node: string, { vmid, disks }: F
     'refused',
     `\`install.disk\` of ${node} does not distinguish the system disk of VM ${vmid} from its other disks`,
     {
-      hint: `Nothing was changed. ${system.key === 'scsi0' ? 'List the other disks under `proxmox.disks`' : 'Select the system disk in `install.disk`, by its size for example'}.`,
+      hint: `${NOTHING_CHANGED} ${system.key === 'scsi0' ? 'List the other disks under `proxmox.disks`' : 'Select the system disk in `install.disk`, by its size for example'}.`,
     },
   );
 }

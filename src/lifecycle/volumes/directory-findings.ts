@@ -27,7 +27,7 @@ export function newDirectoryFindings({ steps }: Draft): readonly Finding[] {
   const directories = created.filter(({ args }) => args.type === 'directory');
   return [...groupBy(directories, ({ args }) => args.volume)].map(([id, alike]) => ({
     ...byRule('volume-on-ephemeral'),
-    message: `the data in ${mountPathOf(id)} of ${nodeNames(alike.map(({ node }) => node))} will lie on EPHEMERAL, which a restore, reset or rebuild erases`,
+    message: `the data in ${mountPathOf(id)} of ${nodeNames(alike.map(({ node }) => node))} will be stored on EPHEMERAL, which a restore, reset or rebuild erases`,
     hint: 'No etcd backup holds it. docs/guide/first-volume.md copies it out and back, also onto a second disk.',
   }));
 }

@@ -74,8 +74,7 @@ function cannotGrowFinding(
 ): Finding | undefined {
   const { sizeBytes, freeBehindBytes: free } = present ?? {};
   const { id, minSizeBytes: least = 0n } = volume;
-  if (change?.kind !== 'destroys' || change.reasons.length > 1 || !change.reasons[0]?.includes('below the minimum'))
-    return undefined;
+  if (change?.kind !== 'destroys' || change.isTooSmall !== true) return undefined;
   const start = `${node.name}: ${id} cannot grow to ${decimalAndBinarySize(least)}`;
   if (sizeBytes === undefined || free === undefined || least <= sizeBytes + free)
     return findingAboutNode(node, {

@@ -17,6 +17,7 @@ import { formerTypeOf, volumeNeeds, volumeText } from './volume-needs.ts';
 import { planOf } from '../core/plan/finish-plan.ts';
 import { identify } from '../../observe/inventory/inventory.ts';
 import { isProvisioned } from '../../talos/volume-ids.ts';
+import { NOTHING_CHANGED } from '../../base/no-change.ts';
 
 /** The volume that the user named, resolved on its node. */
 export interface WipeTarget {
@@ -75,14 +76,14 @@ function addSteps(work: VolumeWork, { id, declared, present, observed, node }: W
   const isRetyped = declared !== undefined && formerTypeOf(need) !== undefined;
   if (present !== undefined && storedType(present) === 'directory' && !isRetyped)
     throw new IchorError('refused', `${id} on ${node.name} is a directory, which Talos cannot wipe`, {
-      hint: 'Nothing was changed. Delete its claims, or delete its files from a pod that mounts it.',
+      hint: `${NOTHING_CHANGED} Delete its claims, or delete its files from a pod that mounts it.`,
     });
   if (present === undefined || (present.partition === undefined && !isRetyped)) {
     // The volume was never created, or an interrupted run has already dropped the partition.
     const why = present?.location === undefined ? makeRoom(work, need) : undefined;
     if (why !== undefined)
       throw new IchorError('refused', `${id} cannot be created on ${node.name}: ${why}`, {
-        hint: 'Nothing was changed. Correct its size or its `disk` in the cluster file.',
+        hint: `${NOTHING_CHANGED} Correct its size or its \`disk\` in the cluster file.`,
       });
     if (differing.includes(volume.document)) planDocuments(work, [volume.document]);
     planReady(work, { volume, ...(present === undefined ? {} : { present }) });

@@ -16,6 +16,7 @@ import { belongsToMachine, belongsToOtherMachine } from './machine-uuid.ts';
 import { classifyVm, type VmOwnership } from './virtual-machine.ts';
 import { kubernetesNodeOf } from '../facts/kubernetes.ts';
 import { MACHINE_TYPE } from '../../talos/settings/rows/host.ts';
+import { NOTHING_CHANGED } from '../../base/no-change.ts';
 
 export interface Binding {
   readonly spec: MachineSpec;
@@ -142,7 +143,7 @@ function runsOnOtherMachine(seen: NodeObservation, node: KubernetesNodeObservati
 export function rivalRefusal(node: string, { name, address }: Rival): Omit<Conflict, 'rule'> {
   return {
     message: `${name} still runs at ${address}, on a different machine than the cluster file gives for ${node}`,
-    hint: `Nothing was changed. Add ${name} to the cluster file with the address and MAC of that machine, or switch it off for good. Then run this again.`,
+    hint: `${NOTHING_CHANGED} Add ${name} to the cluster file with the address and MAC of that machine, or switch it off for good. Then run this again.`,
   };
 }
 

@@ -14,6 +14,7 @@ import {
 import { bind, rivalRefusal, type Binding } from './binding.ts';
 import { etcdOf, type EtcdInventory } from './etcd.ts';
 import { unlistedMachines, type UnlistedMachine } from './unlisted.ts';
+import { NOTHING_CHANGED, RUN_CHANGED_NOTHING } from '../../base/no-change.ts';
 
 /** A binding whose machine matches the file, is configured, and is reachable. */
 export type Target = Binding & { readonly seen: NodeObservation & { readonly reached: { readonly kind: 'secure' } } };
@@ -78,10 +79,10 @@ function requireAnswer(binding: Binding): Target {
   const { node, reached } = binding.seen;
   if (reached.kind === 'maintenance')
     throw new IchorError('refused', `${node} is in maintenance: it has no config, and does not accept this call`, {
-      hint: 'Nothing was changed. Use its power button, or give it a config with `ichor apply` first.',
+      hint: `${NOTHING_CHANGED} Use its power button, or give it a config with \`ichor apply\` first.`,
     });
   const why = 'why' in reached ? `: ${reached.why}` : '';
   throw new IchorError('unreachable', `${node} does not answer with its config${why}`, {
-    hint: 'This run changed nothing. An earlier one may have switched the node off: `ichor status` shows its state.',
+    hint: `${RUN_CHANGED_NOTHING} An earlier one may have switched the node off: \`ichor status\` shows its state.`,
   });
 }

@@ -3,6 +3,7 @@ import { IchorError } from '../../base/errors.ts';
 import type { FoundMachine } from '../../providers/proxmox/machines.ts';
 import type { MachineSpec } from '../facts/machine-spec.ts';
 import { valueOf, type NodeObservation } from '../facts/observation.ts';
+import { NOTHING_CHANGED } from '../../base/no-change.ts';
 
 export type VmOwnership =
   /** `none`: the file gives Ichor no VM to manage. `absent`: no VM has the node's VMID. */
@@ -56,7 +57,7 @@ export function managedVm({
 }): FoundMachine | undefined {
   const { name } = spec;
   const refusal = (message: string, hint: string, code: 'refused' | 'unreachable' = 'refused'): IchorError =>
-    new IchorError(code, message, { hint: `Nothing was changed. ${hint}` });
+    new IchorError(code, message, { hint: `${NOTHING_CHANGED} ${hint}` });
   switch (vm.kind) {
     case 'managed':
       return vm.machine;

@@ -81,7 +81,11 @@ function ownKeyOf(
   setting: SettingName,
 ): { readonly name: string; readonly isSet: boolean } | undefined {
   // The file fills both of Talos' lists, also with the VIP and the endpoint. Under one name, an edit shows once.
-  if (CERTIFICATE_NAMES.has(setting)) return { name: `certSANs${CERTIFICATE_NAMES.isEntry(setting) ? `[${entryIndex(setting) ?? 0}]` : ''}`, isSet: true };
+  if (CERTIFICATE_NAMES.has(setting))
+    return {
+      name: `certSANs${CERTIFICATE_NAMES.isEntry(setting) ? `[${entryIndex(setting) ?? 0}]` : ''}`,
+      isSet: true,
+    };
   const servers = (key: 'nameservers' | 'timeservers'): readonly [string, boolean] => [
     node[key].join() === network[key].join() ? `network.${key}` : key,
     node[key].length > 0,

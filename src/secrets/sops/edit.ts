@@ -17,6 +17,7 @@ import {
 import type { EncryptionRule } from './rules.ts';
 import { applySplices, plainScalar, type Splice } from './splice.ts';
 import { valueOf, type SopsValue } from './value.ts';
+import { NOTHING_CHANGED } from '../../base/no-change.ts';
 
 /** Returns the value at a key path, as text. List items cannot be addressed, because they share their list's path. */
 export function readSopsValue(opened: OpenedSops, path: readonly string[]): string | undefined {
@@ -73,7 +74,7 @@ export function changeRule(opened: OpenedSops, rule: EncryptionRule, context: So
   const { file, document, metadata, dataKey } = opened;
   if (document.collections[0]?.isFlow !== false)
     throw new IchorError('invalid-input', `${file} is JSON, which Ichor can read but not write`, {
-      hint: 'Nothing was changed. Decrypt it with sops, and encrypt it again without encrypted_regex or a similar option.',
+      hint: `${NOTHING_CHANGED} Decrypt it with sops, and encrypt it again without encrypted_regex or a similar option.`,
     });
   const isEncrypted = requireMatcher(rule, file);
   const plain = readSopsDocument(plainText(opened), file);

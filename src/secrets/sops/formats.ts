@@ -1,6 +1,7 @@
 /** sops chooses a file's format by its name. Ichor encrypts only YAML, so it leaves the other formats to that program. */
 import { IchorError } from '../../base/errors.ts';
 import { shellWord } from '../../base/shell-word.ts';
+import { NOTHING_CHANGED } from '../../base/no-change.ts';
 
 /** True for a SOPS file in dotenv or INI format, whose metadata is a list of assignments. */
 export function isFlatSopsText(text: string): boolean {
@@ -33,6 +34,6 @@ export function refuseFlatSops(text: string, file: string): void {
   if (!isFlatSopsText(text)) return;
 
   throw new IchorError('invalid-input', `${file} is a SOPS file in dotenv or INI format, which Ichor does not open`, {
-    hint: 'Nothing was changed. Use `sops decrypt`, `sops edit`, `sops rotate --in-place` or `sops updatekeys` on it.',
+    hint: `${NOTHING_CHANGED} Use \`sops decrypt\`, \`sops edit\`, \`sops rotate --in-place\` or \`sops updatekeys\` on it.`,
   });
 }

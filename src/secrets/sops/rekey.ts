@@ -13,6 +13,7 @@ import type { SopsRecipients } from './key-rule.ts';
 import { keysOfAge, renderJsonMetadata, renderMetadata, type SopsMetadata } from './metadata.ts';
 import type { DataKey } from './program.ts';
 import { applySplices, type Splice } from './splice.ts';
+import { NOTHING_CHANGED } from '../../base/no-change.ts';
 
 export interface Rekeyed {
   readonly opened: OpenedSops;
@@ -126,6 +127,6 @@ export function refuseOtherKeys({ file, metadata }: OpenedSops): void {
       ? `is also encrypted for ${otherKeys.join(', ')} keys, which --age cannot name`
       : 'splits its key among key groups, which --age cannot name';
   throw new IchorError('invalid-input', `${file} ${why}`, {
-    hint: `Nothing was changed. List the keys in .sops.yaml, and run \`ichor secrets recipients ${shellWord(file)}\`.`,
+    hint: `${NOTHING_CHANGED} List the keys in .sops.yaml, and run \`ichor secrets recipients ${shellWord(file)}\`.`,
   });
 }

@@ -238,10 +238,10 @@ export function clusterView(state: ClusterState, result: PollResult, updates: re
     nodes,
     endpoint: spec.endpoint.url,
     api: !answers
-      ? { word: 'no answer', tone: 'bad' }
+      ? { word: 'unreachable', tone: 'bad' }
       : endpoint?.state === 'failed' || restatedChecks(result.causes, conditions).has('endpoint')
         ? { word: 'endpoint fails', tone: 'bad' }
-        : { word: 'answers', tone: 'good' },
+        : { word: 'reachable', tone: 'good' },
     vip:
       vip === undefined
         ? undefined

@@ -2,7 +2,6 @@
 import { componentsOf, type Component } from '../../app/outdated/components.ts';
 import { compare, isExact } from '../../app/outdated/updates.ts';
 import { linesOfKey, linesOfSetting } from '../../observe/machine-config/edited-lines.ts';
-import { imageDifferences } from '../../app/views/images.ts';
 import { listed } from '../../app/views/plan-sentences.ts';
 import { effectOf } from '../../app/views/plan-settings.ts';
 import { namesIn, type PlanViewInput } from '../../app/views/plan-view-input.ts';
@@ -12,8 +11,14 @@ import { nodeIn, valueOf, type NodeObservation } from '../../observe/facts/obser
 import { asWritten } from '../../observe/machine-config/as-written.ts';
 import { withContentShown, type ConfigDifference } from '../../observe/machine-config/diff.ts';
 import type { Difference, PlanView } from './model.ts';
-import { isOfImage } from '../../talos/settings/outside-config.ts';
+import { isOfImage, isOfTalosVersion } from '../../talos/settings/outside-config.ts';
 import { settingLabel } from '../../talos/settings/setting.ts';
+import type { ImageDrift } from '../../images/drift.ts';
+import { imageOf, wantedImage } from '../../images/node-image.ts';
+import { nodeImageDrift } from '../../lifecycle/config/index.ts';
+import { upgrade } from '../../lifecycle/talos-upgrade/index.ts';
+import { INSTALLER_IMAGE } from '../../talos/settings/rows/storage.ts';
+import { shownArgument } from '../../talos/settings/shown.ts';
 
 const MAX_LINES = 3;
 
@@ -50,9 +55,15 @@ export class PlanEdits {
     const left = plan.differences
       .filter(({ node, isInert }) => isInert !== true || !this.#steps.has(node))
       .map(({ node, why, differences }) => {
-        // Name the differing extensions, which schematic ids alone do not show.
-        const ofImage = differences.some(isOfImage) ? this.#imageTexts(node) : [];
-        return { node, why: [why, ...ofImage].join('; '), edits: this.#settings(node, differences) };
+        const drift = differences.some(isOfImage) ? this.#imageDrift(node) : undefined;
+        const ofImage = drift === undefined ? [] : this.#imageEdits(node, drift);
+        // The image's extensions and arguments take the place of its schematic id, which says nothing to a reader.
+        const isNamed = (one: ConfigDifference): boolean =>
+          ofImage.length > 0 && !isOfTalosVersion(one) && (isOfImage(one) || INSTALLER_IMAGE.is(one));
+        const others = differences.filter((one) => !isNamed(one));
+        const texts = ofImage.length === 0 ? (drift?.text ?? []) : [];
+
+        return { node, why: [why, ...texts].join('; '), edits: [...ofImage, ...this.#settings(node, others)] };
       });
     const all = [...changed, ...left].filter(({ edits }) => edits.length > 0);
     const groups = groupBy(all, ({ why, edits }) => JSON.stringify([why, edits.map(({ shown }) => shown)]));
@@ -119,24 +130,40 @@ export class PlanEdits {
 
   /** The extensions that the steps add to the node's image, or remove from it. */
   #image(node: string, steps: readonly Step[]): readonly Edit[] {
-    const texts = new Set(steps.flatMap((step) => outcomeOf(step).settings ?? []));
-    return [...texts].flatMap((text): readonly Edit[] => {
-      const [, verb, name] = /^(add|remove) extension (\S+)$/.exec(text) ?? [];
-      if (name === undefined) return [];
-      const shown = { place: 'image.extensions', from: undefined, to: undefined, effect: undefined };
-      if (verb === 'remove') return [{ shown: { ...shown, change: 'removed', from: name }, lines: [] }];
-      const { cluster } = this.#input;
-      const written = cluster.nodes.find((one) => one.name === node)?.image.extensions ?? [];
+    return upgrade
+      .among(steps)
+      .flatMap(({ args }) => this.#extensions(node, { added: args.addedExtensions, removed: args.removedExtensions }));
+  }
+
+  #imageEdits(node: string, { extensions, kernelArgs }: ImageDrift): readonly Edit[] {
+    const shown = (texts: readonly string[]): readonly string[] => texts.map(shownArgument);
+
+    return [
+      ...this.#extensions(node, extensions),
+      ...listEdits(
+        'image.kernelArgs',
+        { added: shown(kernelArgs.added), removed: shown(kernelArgs.removed) },
+        () => [],
+      ),
+    ];
+  }
+
+  #extensions(node: string, change: ListChange): readonly Edit[] {
+    const { cluster } = this.#input;
+    const written = cluster.nodes.find((one) => one.name === node)?.image.extensions ?? [];
+
+    return listEdits('image.extensions', change, (name) => {
       const index = written.findIndex((one) => one === name || one.endsWith(`/${name}`) || name.endsWith(`/${one}`));
-      const lines = index < 0 ? [] : linesOfKey(cluster, ['nodes', node, 'image', 'extensions', index], 4);
-      return [{ shown: { ...shown, change: 'added', to: name }, lines }];
+      return index < 0 ? [] : linesOfKey(cluster, ['nodes', node, 'image', 'extensions', index], 4);
     });
   }
 
-  #imageTexts(node: string): readonly string[] {
+  #imageDrift(node: string): ImageDrift | undefined {
     const { cluster, observation } = this.#input;
-    const nodes = cluster.nodes.filter(({ name }) => name === node);
-    return imageDifferences(cluster, nodes, observation).flatMap(({ text }) => text);
+    const [spec, seen] = [cluster.nodes.find(({ name }) => name === node), nodeIn(observation, node)];
+    const found = spec && seen && nodeImageDrift(seen, wantedImage(imageOf(cluster, spec)));
+
+    return found?.kind === 'differs' ? found.drift : undefined;
   }
 
   /** The outcomes say what these settings need, so their effect is left out. */
@@ -155,6 +182,24 @@ export class PlanEdits {
       return asWritten(cluster, node, difference).map((one) => ({ shown: differenceOf(one), lines }));
     });
   }
+}
+
+interface ListChange {
+  readonly added: readonly string[];
+  readonly removed: readonly string[];
+}
+
+function listEdits(
+  place: string,
+  { added, removed }: ListChange,
+  linesOf: (value: string) => readonly string[],
+): readonly Edit[] {
+  const shown = { place, from: undefined, to: undefined, effect: undefined };
+
+  return [
+    ...added.map((to): Edit => ({ shown: { ...shown, change: 'added', to }, lines: linesOf(to) })),
+    ...removed.map((from): Edit => ({ shown: { ...shown, change: 'removed', from }, lines: [] })),
+  ];
 }
 
 function versionEdit(

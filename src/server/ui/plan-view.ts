@@ -1,6 +1,6 @@
 /** Builds the plan's web view: the differences, outcomes and consequences, and all steps. */
 import { planHeadline, emptyPlanText } from '../../app/views/plan-outcomes.ts';
-import { isRisk } from '../../app/views/plan-risks.ts';
+import { notesOf, worstFirst } from '../../app/views/plan-notes.ts';
 import { totalEstimateMs } from '../../app/views/plan-stages.ts';
 import { consequencesOf, outcomeSentences } from '../../app/views/plan-sentences.ts';
 import type { OpenedClusterContext } from '../../app/watch/session.ts';
@@ -26,7 +26,11 @@ import type { Badge, Note, PlanView, Tone } from './model.ts';
 
 /** Nodes of the cluster that do not answer. Their steps are only a precaution: they install a machine that comes back blank. */
 function silentNodes({ steps }: Plan): readonly string[] {
-  return applyConfig.among(steps).flatMap(({ node, args }) => (args.mayRun === true ? node : []));
+  return steps.flatMap((step) => (isFallback(step) ? (step.node ?? []) : []));
+}
+
+function isFallback(step: Step): boolean {
+  return applyConfig.among([step]).some(({ args }) => args.mayRun === true);
 }
 
 /** The steps that a known difference from the file needs. Nothing is known of a silent node, nor of a cluster whose API is silent too. */
@@ -49,7 +53,7 @@ export function planBadge(result: PollResult): Badge {
     return { word: `${nodeNames(silentNodes(plan))} not compared`, tone: 'idle' };
   if (!isEmpty(plan))
     return {
-      word: `${counted(new Set(pendingDifferences(plan).map(({ node }) => node)).size, 'node')} with drift`,
+      word: `${counted(new Set(pendingDifferences(plan).map(({ node }) => node)).size, 'node')} to update`,
       tone: 'warning',
     };
   const isUnread = observation.nodes.some(({ facts }) => facts.config.kind === 'unread');
@@ -77,7 +81,7 @@ function buildPlanView(result: PollResult, bundle: Bundle): PlanView {
   const [{ tone }, silent] = [planBadge(result), silentNodes(plan)];
   const tones = { error: 'bad', warning: 'warning', notice: 'idle' } as const;
   return {
-    headline: tone === 'idle' && hasSteps ? silentHeadline(silent) : headlineOf(input),
+    headline: hasSteps && neededSteps(result).length === 0 ? silentHeadline(silent, plan) : headlineOf(input),
     tone,
     duration: hasSteps && awaitedNodes(plan.steps).length === 0 ? roughDuration(totalEstimateMs(input)) : undefined,
     command: hasSteps ? `ichor apply --file ${shellWord(cluster.file)}` : undefined,
@@ -87,20 +91,18 @@ function buildPlanView(result: PollResult, bundle: Bundle): PlanView {
     steps: plan.steps.map((step, index) => ({
       number: index + 1,
       node: step.node ?? 'cluster',
-      text: kindOf(step).describe(step),
+      text: isFallback(step) ? `install Talos on ${step.node}, if it comes back blank` : kindOf(step).describe(step),
       impact:
         silent.includes(step.node ?? '') && impactTone(step.impact) === 'bad'
           ? { word: 'only if blank', tone: 'idle' }
           : { word: step.impact, tone: impactTone(step.impact) },
       reason: edits.reasonOf(step),
     })),
-    notes: plan.findings
-      .filter((finding) => !hasSteps || !isRisk(finding))
-      .map(({ severity, message, hint, stops }): Note => ({
-        tone: tones[stops === undefined ? severity : 'error'],
-        text: message,
-        hint,
-      })),
+    notes: worstFirst(notesOf(input)).map(({ severity, message, hint, stops }): Note => ({
+      tone: tones[stops === undefined ? severity : 'error'],
+      text: message,
+      hint,
+    })),
   };
 }
 
@@ -109,7 +111,10 @@ function headlineOf(input: PlanViewInput): string {
   return isEmpty(input.plan) ? emptyPlanText(input) : 'Nothing runs now, but the cluster differs from the file.';
 }
 
-function silentHeadline(silent: readonly string[]): string {
+function silentHeadline(silent: readonly string[], plan: Plan): string {
+  if (pendingDifferences(plan).length > 0)
+    return `Waiting for ${nodeNames(silent)}. The changes below are not applied yet.`;
+
   return `No change is known. ${nodeNames(silent)} cannot be compared with the file now.`;
 }
 

@@ -4,6 +4,7 @@ import { createPlanPrinter } from '../../../src/cli/cluster/show-plan.ts';
 import { silentContext } from '../../support/cli-in-process.ts';
 import { fileOf } from '../../support/cluster-shape.ts';
 import { operatorWorld, type OperatorWorld, type WorldOptions } from '../../support/example-world.ts';
+import { renderAllConsents } from '../../../src/cli/terminal/plan.ts';
 
 const file = (talos: string, more = ''): string =>
   fileOf({ controlPlanes: 1, talos, network: { nameservers: ['1.1.1.1', '100.100.100.100'] } }) +
@@ -12,9 +13,10 @@ const file = (talos: string, more = ''): string =>
 async function screenOf(world: OperatorWorld): Promise<string> {
   const { context, written } = silentContext('/', { NO_COLOR: '1' });
   Object.assign(context.process.stderr, { isTTY: true, columns: 80 });
-  createPlanPrinter(context, {})({ ...(await world.plan()), cluster: world.cluster });
+  const shown = { ...(await world.plan()), cluster: world.cluster };
+  createPlanPrinter(context, {})(shown);
   // A simulated pod's name depends on the moment of its creation.
-  return `${written.stderr.trimEnd()}\n`.replaceAll(/(?<=coredns-\w+-)\w+/g, 'xxxxx');
+  return `${written.stderr}${renderAllConsents(shown)}\n`.replaceAll(/(?<=coredns-\w+-)\w+/g, 'xxxxx');
 }
 
 async function upWith(text: string): Promise<OperatorWorld> {

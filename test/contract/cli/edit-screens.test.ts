@@ -77,8 +77,10 @@ describe("a feature's line", () => {
 
     await world.apply();
     let progress = EMPTY_PROGRESS;
-    const log = world.events.flatMap((event) => new RunLog().lineOf(event, (progress = advance(progress, event))) ?? []);
-    expect(log.find((line) => line.includes('upgrade to another image'))).toMatch(/, with 4 settings$/);
+    const log = world.events.flatMap(
+      (event) => new RunLog().lineOf(event, (progress = advance(progress, event))) ?? [],
+    );
+    expect(log.filter((line) => line.includes('imageGC'))).toEqual([]);
     expect(log.filter((line) => /[0-9a-f]{64}/.test(line))).toEqual([]);
   });
 
@@ -121,7 +123,11 @@ test("On Talos 1.14, the plan, its question and its run name the user's keys", a
 
   let progress: Progress = { ...EMPTY_PROGRESS, cluster: world.cluster };
   const log = world.events.flatMap((event) => new RunLog().lineOf(event, (progress = advance(progress, event))) ?? []);
-  for (const key of ['machine.sysctls.vm.max_map_count', 'machine.env.LEVEL', 'network.nameservers[0]'])
+  for (const key of [
+    'machine.sysctls.vm.max_map_count',
+    'machine.env.LEVEL',
+    'network.nameservers: + 9.9.9.9, - 1.1.1.1',
+  ])
     expect(screen).toContain(key);
   expect(plan?.consents?.[0]?.loss).toBe('cp-1 reboots for machine.env.LEVEL');
   expect([screen, message, ...log].join('\n')).not.toMatch(/(Sysctl|Environment|Resolver|Kubelet)Config|hunter2/);

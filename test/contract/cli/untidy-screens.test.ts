@@ -157,7 +157,7 @@ describe('findings', { timeout: 120_000 }, () => {
 
     const [checked, planned] = [await ichor('check', 0), await ichor('plan', 2)];
 
-    const findings = planned.slice(0, planned.indexOf('Plan for')).trimEnd();
+    const findings = planned.slice(planned.indexOf('Notes\n')).trimEnd();
     await expectScreen('plan-findings', (columns) => wrapText(findings, columns), 15);
     expect(labels(planned)).toEqual(['notice install-disk-by-name', 'warning list-replaced']);
     expect(labels(checked)).toEqual([...labels(planned), 'warning null-removes-nothing']);

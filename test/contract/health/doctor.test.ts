@@ -53,7 +53,7 @@ test('the doctor follows a cluster from maintenance mode to health, and to a con
 
   await lab.machines.stop('cp-1');
   expect((await lab.ichor('doctor', 3)).text).toMatch(
-    /1 problem[^]*cp-1: The node does not answer[^]*Consequences:\s+The Kubernetes API does not answer/,
+    /1 problem[^]*cp-1: The node is unreachable[^]*Consequences:\s+The Kubernetes API does not answer/,
   );
 });
 

@@ -147,8 +147,8 @@ test.each<readonly [string, ForeignSetup]>([
 });
 
 test.each([
-  ['the first endpoint', PLAIN, ['m1'], /✗ talos-\S+: The node does not answer/],
-  ['a worker that only Kubernetes knows', NO_DISCOVERY, ['m4'], /✗ talos-\S+: The node does not answer/],
+  ['the first endpoint', PLAIN, ['m1'], /✗ talos-\S+: The node is unreachable/],
+  ['a worker that only Kubernetes knows', NO_DISCOVERY, ['m4'], /✗ talos-\S+: The node is unreachable/],
   ['two control planes', PLAIN, ['m1', 'm2'], /etcd has no quorum: 1 more control plane must return/],
   [
     'two control planes, without discovery',

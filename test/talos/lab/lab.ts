@@ -10,6 +10,10 @@ import { ApplicationClient } from './application/client.ts';
 import type { Backend, Machines, Site, Vm, Witness } from './backend.ts';
 import { hasEvents, startRun, type Outcome, type Run } from './run.ts';
 import { storedConfigs, unplannedChanges } from './unplanned.ts';
+import { loadFile } from '../../../src/app/project/cluster-file.ts';
+import { silentContext } from '../../support/cli-in-process.ts';
+import { screenFaults } from '../../support/screen-rules.ts';
+import { faultsOfRun } from './screens.ts';
 
 export class Lab {
   readonly machines: Machines;
@@ -21,6 +25,7 @@ export class Lab {
   readonly log: (line: string) => void;
   readonly #runs: Run[] = [];
   readonly #audits: Promise<readonly string[]>[] = [];
+  readonly #screenChecks: Promise<readonly string[]>[] = [];
   #running = 0;
   #runsAskedForReverts = 0;
 
@@ -150,6 +155,7 @@ export class Lab {
     this.#runs.push(run);
     const audit = this.#audit(run, words);
     this.#audits.push(audit);
+    if (!this.isReal) this.#screenChecks.push(this.#checkScreens(run));
     return { ...run, ended: Promise.all([audit, this.#watch(run, words)]).then(() => run.ended) };
   }
 
@@ -166,6 +172,20 @@ export class Lab {
   /** What the runs since the last call have changed in a config, although their plans did not show it. */
   async takeUnplanned(): Promise<readonly string[]> {
     return (await Promise.all(this.#audits.splice(0))).flat();
+  }
+
+  /** The rules of `screen-rules.ts` that the commands since the last call have broken. Only simulated runs are looked at. */
+  async takeScreenFaults(): Promise<readonly string[]> {
+    return [...new Set((await Promise.all(this.#screenChecks.splice(0))).flat())];
+  }
+
+  async #checkScreens({ ended }: Run): Promise<readonly string[]> {
+    // The file is read now, since the scenario may edit it before the command ends.
+    const loading = loadFile(silentContext(this.folder).context).catch(() => undefined);
+    const [{ text, events }, loaded] = await Promise.all([ended, loading]);
+    if (events.length === 0) return screenFaults({ text });
+
+    return loaded?.cluster === undefined ? [] : faultsOfRun(loaded.cluster, events);
   }
 
   /** The lines about reverts that the runs since the last call have printed. */

@@ -92,6 +92,7 @@ export function testScenarios(
       if (scenario.makesFaults !== true) await expectNoAlarm(own, transcript);
 
       expect(await own.takeUnplanned(), 'changes that no plan showed').toEqual([]);
+      expect.soft(await own.takeScreenFaults(), 'faults of the screens').toEqual([]);
       await expectHealthy(own);
       await own.application.check();
       // Under emulation Talos' health checks time out now and then, and the plan then waits for the node.

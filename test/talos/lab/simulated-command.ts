@@ -37,6 +37,8 @@ export interface Place {
   readonly onRequest?: (request: string) => void;
   /** Stands in for the person at the terminal. */
   readonly prompts?: Prompts | undefined;
+  /** The output goes to a terminal of this width, on which no board is drawn. */
+  readonly columns?: number | undefined;
   /** Variables besides HOME. */
   readonly env?: Readonly<Record<string, string>>;
   onLine(line: string): void;
@@ -48,11 +50,16 @@ export function runOnSimulation(args: readonly string[], place: Place): Command 
   const stop = new AbortController();
   let isKilled = false;
   const stream = {
+    ...(place.columns !== undefined && { isTTY: true, columns: place.columns }),
     write(text: string): void {
       if (!isKilled) for (const line of text.replace(/\n$/, '').split('\n')) onLine(line);
     },
   };
-  const { context: silent } = silentContext(folder, { HOME: join(folder, 'home'), ...place.env });
+  const { context: silent } = silentContext(folder, {
+    HOME: join(folder, 'home'),
+    ...(place.columns !== undefined && { TERM: 'dumb', NO_COLOR: '1' }),
+    ...place.env,
+  });
   const context = {
     ...silent,
     process: { ...silent.process, stdout: stream, stderr: stream },

@@ -1,11 +1,11 @@
 import type { Rule } from '../../rule.ts';
-import { conditional } from '../../remedy.ts';
+import { thenApply } from '../../remedy.ts';
 
 export const configIsAPatch: Rule = {
   id: 'config-is-a-patch',
   component: 'machine',
   title: 'A patch was sent as a whole config',
   why: 'A node accepts only complete configs.',
-  remedy: ['Put the patch under `patches` in the cluster file, and run ', conditional('ichor apply'), '.'],
+  remedy: ['Put the patch under `patches` in the cluster file', thenApply(), '.'],
   texts: { talos: ["doesn't contain v1alpha1 config"] },
 };

@@ -1,5 +1,5 @@
 import { OWN_FAULT, onNodes } from '../../search.ts';
-import { conditional } from '../../remedy.ts';
+import { thenApply } from '../../remedy.ts';
 import type { Rule } from '../../rule.ts';
 
 export const settingNotInEffect: Rule = {
@@ -10,7 +10,7 @@ export const settingNotInEffect: Rule = {
   title: "A kernel setting of the node's config is not in effect",
   why: 'Talos stores any sysctl. The kernel refuses a wrong name or value, and a name whose module is not loaded.',
   settings: [],
-  remedy: ['Correct its name or value, and run ', conditional('ichor apply'), '.'],
+  remedy: ['Correct its name or value', thenApply(), '.'],
   find: onNodes(({ facts }) => {
     const refused = (facts.notInEffect ?? []).filter(({ paths }) => paths !== undefined);
     return {

@@ -1,6 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { refusalsOf } from '../../refusals.ts';
-import { conditional } from '../../remedy.ts';
+import { thenApply } from '../../remedy.ts';
 import { ETCD_ARGS } from '../settings.ts';
 
 export const etcdBadArgument: Rule = {
@@ -11,7 +11,7 @@ export const etcdBadArgument: Rule = {
   title: 'etcd rejects an argument',
   why: 'An entry of `cluster.etcd.extraArgs` is misspelt, has a wrong value, or does not exist in this version of etcd.',
   settings: ETCD_ARGS,
-  remedy: ['Correct or remove the argument in the cluster file, and run ', conditional('ichor apply'), '.'],
+  remedy: ['Correct or remove the argument in the cluster file', thenApply(), '.'],
   texts: { etcd: ['flag provided but not defined', 'invalid value … for flag', 'failed to verify flags'] },
   ...refusalsOf(/^etcd$/),
 };

@@ -3,13 +3,13 @@ import { hasAlarm, etcdSizeLines } from '../../facts.ts';
 import { onCluster, controlPlaneEvidence } from '../../search.ts';
 import { hasRoom } from '../../../observe/facts/etcd-room.ts';
 import type { NodeEvidence } from '../../evidence.ts';
-import { conditional, cure, inspect, type Remedy } from '../../remedy.ts';
+import { cure, inspect, thenApply, type Remedy } from '../../remedy.ts';
 import { ETCD_QUOTA } from '../settings.ts';
 
 export const RAISE_QUOTA: Remedy = [
-  'The data itself fills the quota. Raise `quota-backend-bytes` in `cluster.etcd.extraArgs`, and run ',
-  conditional('ichor apply'),
-  '. It needs your consent to reboot each control plane. Or delete objects that you do not need, and ask the doctor again. In the output of ',
+  'The data itself fills the quota. Raise `quota-backend-bytes` in `cluster.etcd.extraArgs`',
+  thenApply(),
+  '. Each control plane must then reboot, one at a time. Or delete objects that you do not need, and ask the doctor again. In the output of ',
   inspect('kubectl get --raw /metrics'),
   ', `apiserver_storage_objects` counts each kind.',
 ];

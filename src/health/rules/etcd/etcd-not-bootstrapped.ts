@@ -1,6 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { isUp, namesOf, onCluster, controlPlaneEvidence, preferringRestore } from '../../search.ts';
-import { conditional } from '../../remedy.ts';
+import { thenApply } from '../../remedy.ts';
 
 export const etcdNotBootstrapped: Rule = {
   id: 'etcd-not-bootstrapped',
@@ -10,11 +10,7 @@ export const etcdNotBootstrapped: Rule = {
   title: 'etcd was not bootstrapped',
   why: 'The control planes are configured and are waiting for a bootstrap, since Talos never starts a new etcd cluster by itself. A cluster whose only member was wiped looks the same.',
   settings: [],
-  remedy: [
-    'For a new cluster, run ',
-    conditional('ichor apply'),
-    '. If the cluster had data, restore it from a backup instead.',
-  ],
+  remedy: ['For a new cluster', thenApply(', run '), '. If the cluster had data, restore it from a backup instead.'],
   texts: { talos: ['etcd is waiting to join the cluster'] },
   find: preferringRestore(
     onCluster((evidence) => {

@@ -1,6 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { isUp, logOf, namesOf, nodeAt, onNodes, controlPlaneEvidence } from '../../search.ts';
-import { conditional } from '../../remedy.ts';
+import { thenApply } from '../../remedy.ts';
 import { ETCD_SUBNETS } from '../settings.ts';
 import { hostOfUrl } from '../../../spec/ip.ts';
 import { membersOf } from '../../facts.ts';
@@ -13,8 +13,8 @@ export const etcdPeerAddress: Rule = {
   why: 'The member advertised an address on a network that is gone, such as a tailnet or an old DHCP lease.',
   settings: ETCD_SUBNETS,
   remedy: [
-    'Bring that network back, or set `network.subnet` to the network that the control planes share, and run ',
-    conditional('ichor apply'),
+    'Bring that network back, or set `network.subnet` to the network that the control planes share',
+    thenApply(),
     '.',
   ],
   find: onNodes((node, evidence) => {

@@ -1,6 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { inKernelLog } from '../../search.ts';
-import { conditional } from '../../remedy.ts';
+import { thenApply } from '../../remedy.ts';
 
 export const amdFirmware: Rule = {
   id: 'amd-firmware',
@@ -9,7 +9,7 @@ export const amdFirmware: Rule = {
   title: 'The AMD GPU lacks its firmware',
   why: 'The image has no `amdgpu` extension, or this Talos is too old for the chip.',
   settings: [],
-  remedy: ['Add the GPU under `hardware` in the file, and run ', conditional('ichor apply'), '.'],
+  remedy: ['Add the GPU under `hardware` in the file', thenApply(), '.'],
   texts: { other: ['Direct firmware load for amdgpu/… failed'] },
   find: inKernelLog,
 };

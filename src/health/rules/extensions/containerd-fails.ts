@@ -1,6 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { crashesOf, combineFinders, inCrashes, onNodes } from '../../search.ts';
-import { conditional, inspect } from '../../remedy.ts';
+import { inspect, thenApply } from '../../remedy.ts';
 
 export const containerdFails: Rule = {
   id: 'containerd-fails',
@@ -12,8 +12,8 @@ export const containerdFails: Rule = {
   why: 'A fragment that was added to its config is invalid, or names a snapshotter that is not available. Or its data on the disk is damaged.',
   settings: ['machine.files', 'CRICustomizationConfig', 'machine.baseRuntimeSpecOverrides', 'CRIBaseRuntimeSpecConfig'],
   remedy: [
-    'Remove the containerd config fragment from the patches, and run ',
-    conditional('ichor apply'),
+    'Remove the containerd config fragment from the patches',
+    thenApply(),
     '. The Talos API works without containerd.',
   ],
   withoutSetting: ['No patch changes its config. ', inspect('ichor logs NODE cri'), ' shows its log.'],

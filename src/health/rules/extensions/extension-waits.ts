@@ -1,6 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { onNodes } from '../../search.ts';
-import { conditional } from '../../remedy.ts';
+import { thenApply } from '../../remedy.ts';
 
 export const extensionWaits: Rule = {
   id: 'extension-waits',
@@ -11,8 +11,8 @@ export const extensionWaits: Rule = {
   why: 'The service needs its ExtensionServiceConfig, or a device that the machine does not have. The node does not finish its boot until then.',
   settings: ['ExtensionServiceConfig'],
   remedy: [
-    'Add the missing feature or config to the cluster file, or remove the extension. Then run ',
-    conditional('ichor apply'),
+    'Add the missing feature or config to the cluster file, or remove the extension',
+    thenApply('. Then run '),
     '.',
   ],
   texts: { talos: ['Waiting for … extension service config'] },

@@ -1,6 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { inPods } from '../../search.ts';
-import { conditional } from '../../remedy.ts';
+import { thenApply } from '../../remedy.ts';
 
 export const iscsiMissing: Rule = {
   id: 'iscsi-missing',
@@ -11,8 +11,8 @@ export const iscsiMissing: Rule = {
   why: 'On Talos, the iSCSI tools require the extensions iscsi-tools and util-linux-tools.',
   settings: [],
   remedy: [
-    'Add the storage feature, or both extensions, to every node that uses its volumes. Then run ',
-    conditional('ichor apply'),
+    'Add the storage feature, or both extensions, to every node that uses its volumes',
+    thenApply('. Then run '),
     '.',
   ],
   texts: { other: ['make sure you have iscsiadm'], assumed: ['iscsiadm: No such file', 'iscsiadm: not found'] },

@@ -1,7 +1,7 @@
 import type { Rule } from '../../rule.ts';
 import { lastingFailures } from '../../failing-controllers.ts';
 import { lastQuotedLines, logSinceChange, onNodes } from '../../search.ts';
-import { conditional } from '../../remedy.ts';
+import { thenApply } from '../../remedy.ts';
 import { KERNEL_MODULES } from '../settings.ts';
 
 export const moduleNotLoaded: Rule = {
@@ -12,8 +12,8 @@ export const moduleNotLoaded: Rule = {
   why: 'The config lists the module, but its name or a parameter is wrong, or the image lacks the extension that provides it.',
   settings: KERNEL_MODULES,
   remedy: [
-    "Correct the module's name, add its extension to the cluster file, or remove the module. Then run ",
-    conditional('ichor apply'),
+    "Correct the module's name, add its extension to the cluster file, or remove the module",
+    thenApply('. Then run '),
     '.',
   ],
   texts: { talos: ['KernelModuleSpecController … error loading module'] },

@@ -1,6 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { combineFinders, inKernelLog, onNodes, serviceOf } from '../../search.ts';
-import { conditional } from '../../remedy.ts';
+import { thenApply } from '../../remedy.ts';
 import { KERNEL_MODULES } from '../settings.ts';
 
 export const nvidiaDriver: Rule = {
@@ -10,11 +10,7 @@ export const nvidiaDriver: Rule = {
   title: 'The NVIDIA driver does not start',
   why: 'Its modules are not loaded, driver and toolkit are of different branches, or the card is too old for the open modules.',
   settings: KERNEL_MODULES,
-  remedy: [
-    'Use one NVIDIA entry under `hardware`, which sets modules and both extensions, and run ',
-    conditional('ichor apply'),
-    '.',
-  ],
+  remedy: ['Use one NVIDIA entry under `hardware`, which sets modules and both extensions', thenApply(), '.'],
   texts: {
     other: [
       'NVRM: API mismatch',

@@ -1,6 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { failedPulls, onAnyNode, podsWithFailedPull } from '../../search.ts';
-import { conditional } from '../../remedy.ts';
+import { thenApply } from '../../remedy.ts';
 import { MIRRORS, IMAGES, WORKLOAD_OBJECTS } from '../settings.ts';
 
 export const imageNotFound: Rule = {
@@ -29,11 +29,7 @@ export const imageNotFound: Rule = {
           ...pulls.evidence,
         ],
         settings: MIRRORS,
-        remedy: [
-          'Remove `overridePath` from the mirror, or add `/v2` to its URL, and run ',
-          conditional('ichor apply'),
-          '.',
-        ],
+        remedy: ['Remove `overridePath` from the mirror, or add `/v2` to its URL', thenApply(), '.'],
       };
     // The machine config names the images of Talos' services and of kube-system, but none of an application.
     if (pulls.isConfined !== true || pods.some((name) => name.startsWith('kube-system/'))) return pulls;

@@ -1,6 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { onAnyNode, failedPulls, possibleCausesOfDial } from '../../search.ts';
-import { conditional } from '../../remedy.ts';
+import { thenApply } from '../../remedy.ts';
 import { ifQuoted, MIRRORS, HOST_ENTRIES, IMAGES, WORKLOAD_OBJECTS } from '../settings.ts';
 
 export const registryUnreachable: Rule = {
@@ -14,8 +14,8 @@ export const registryUnreachable: Rule = {
   settings: [...MIRRORS, ...ifQuoted(...HOST_ENTRIES), ...IMAGES],
   objects: { kinds: WORKLOAD_OBJECTS },
   remedy: [
-    'Bring the registry back, open the firewall, or correct the mirror in the file and run ',
-    conditional('ichor apply'),
+    'Bring the registry back, open the firewall, or correct the mirror in the file',
+    thenApply(' and run '),
     '.',
   ],
   texts: { other: ['failed to do request … dial tcp', 'failed to do request … i/o timeout'] },

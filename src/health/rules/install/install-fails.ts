@@ -1,6 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { lastQuotedLines, onAnyNode } from '../../search.ts';
-import { conditional } from '../../remedy.ts';
+import { conditional, thenApply } from '../../remedy.ts';
 
 export const installFails: Rule = {
   id: 'install-fails',
@@ -11,8 +11,8 @@ export const installFails: Rule = {
   why: "The installer's last line names the reason. Old LVM or RAID members keep a disk busy.",
   settings: [],
   remedy: [
-    'Fix the error that the installer reports, and run ',
-    conditional('ichor apply'),
+    'Fix the error that the installer reports',
+    thenApply(),
     ' again. ',
     conditional('talosctl wipe disk DISK --insecure -n ADDRESS'),
     ' removes old signatures.',

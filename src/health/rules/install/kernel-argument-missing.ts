@@ -1,6 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { onNodes } from '../../search.ts';
-import { conditional } from '../../remedy.ts';
+import { thenApply } from '../../remedy.ts';
 import { isArgumentPending, pendingOn } from '../../pending-edits.ts';
 import { shownArgument } from '../../../talos/settings/shown.ts';
 
@@ -14,8 +14,8 @@ export const kernelArgumentMissing: Rule = {
   why: 'Arguments change only with an upgrade, and belong in the schematic: systemd-boot ignores `extraKernelArgs`. With GRUB, an older config must have them too, before the upgrade.',
   settings: [],
   remedy: [
-    'Put the argument under `image.kernelArgs`, and run ',
-    conditional('ichor apply'),
+    'Put the argument under `image.kernelArgs`',
+    thenApply(),
     '. If it is there already, add `--confirm install:NODE`, which installs the image again.',
   ],
   find: onNodes(

@@ -1,4 +1,4 @@
-import { conditional } from '../../remedy.ts';
+import { conditional, thenApply } from '../../remedy.ts';
 import type { Rule } from '../../rule.ts';
 import { onCluster } from '../../search.ts';
 
@@ -14,8 +14,8 @@ export const allNodesTainted: Rule = {
   why: 'Every Node has the control plane taint, so only pods that tolerate it can be scheduled.',
   settings: ['cluster.allowSchedulingOnControlPlanes', 'KubeNodeConfig.taints'],
   remedy: [
-    'Set `scheduling: true` in the file, or add a worker, and run ',
-    conditional('ichor apply'),
+    'Set `scheduling: true` in the file, or add a worker',
+    thenApply(),
     '. If the file has that setting already, run ',
     conditional('kubectl taint nodes --all', `${TAINT}-`),
     '.',

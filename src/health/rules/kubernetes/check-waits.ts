@@ -1,17 +1,13 @@
 import type { Rule } from '../../rule.ts';
 import { namesOf } from '../../search.ts';
 import { optional } from '../../../base/record.ts';
-import { inspect, conditional, type Remedy } from '../../remedy.ts';
+import { inspect, thenApply, type Remedy } from '../../remedy.ts';
 import { conditionLabel } from '../../condition-labels.ts';
 
 const REMEDIES: ReadonlyMap<string, Remedy> = new Map([
   [
     'firmware',
-    [
-      'If the device is in use, add the extension with its firmware to `image.extensions`, and run ',
-      conditional('ichor apply'),
-      '.',
-    ],
+    ['If the device is in use, add the extension with its firmware to `image.extensions`', thenApply(), '.'],
   ],
 ]);
 

@@ -1,6 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { refusalsOf } from '../../refusals.ts';
-import { conditional } from '../../remedy.ts';
+import { thenApply } from '../../remedy.ts';
 import { API_SERVER, CONTROLLER_MANAGER, SCHEDULER, staticPodSettings } from '../settings.ts';
 
 const REFUSALS = refusalsOf(/^kube-/);
@@ -14,8 +14,8 @@ export const controlPlaneBadArgument: Rule = {
   why: 'An entry of its `extraArgs` is misspelt, has a wrong value, or does not exist in this version of Kubernetes.',
   settings: [...API_SERVER, ...CONTROLLER_MANAGER, ...SCHEDULER],
   remedy: [
-    'Correct or remove the argument in the cluster file, and run ',
-    conditional('ichor apply'),
+    'Correct or remove the argument in the cluster file',
+    thenApply(),
     '. That works while the Kubernetes API is down.',
   ],
   texts: {

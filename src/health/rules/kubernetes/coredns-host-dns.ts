@@ -1,7 +1,7 @@
 import { condenseMessage } from '../../../observe/symptoms/problem.ts';
 import type { Rule } from '../../rule.ts';
 import { nodeNamed } from '../../search.ts';
-import { conditional } from '../../remedy.ts';
+import { conditional, thenApply } from '../../remedy.ts';
 import { HOST_DNS } from '../settings.ts';
 
 const RECENT_MS = 2 * 60_000;
@@ -16,8 +16,8 @@ export const corednsHostDns: Rule = {
   why: "Talos forwards cluster DNS to 169.254.116.108, which Cilium's BPF masquerading does not route.",
   settings: HOST_DNS,
   remedy: [
-    'Set `hostDNS.forwardKubeDNSToHost: false` in a patch: under `machine.features`, or from Talos 1.14 on in ResolverConfig. Run ',
-    conditional('ichor apply'),
+    'Set `hostDNS.forwardKubeDNSToHost: false` in a patch: under `machine.features`, or from Talos 1.14 on in ResolverConfig',
+    thenApply('. Run '),
     '.',
   ],
   afterwards: [' Then run ', conditional('kubectl -n kube-system rollout restart deployment coredns'), '.'],

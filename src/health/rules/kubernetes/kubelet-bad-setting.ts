@@ -1,6 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { refusalsOf } from '../../refusals.ts';
-import { conditional } from '../../remedy.ts';
+import { thenApply } from '../../remedy.ts';
 import { combineFinders, lastQuotedLines, logSinceChange, onNodes } from '../../search.ts';
 import { KUBELET_OPTIONS } from '../settings.ts';
 
@@ -21,7 +21,7 @@ export const kubeletBadSetting: Rule = {
   title: 'The kubelet rejects a setting',
   why: 'An entry of its `extraArgs` or `extraConfig` is misspelt, has a wrong value, or does not exist in this version of Kubernetes.',
   settings: KUBELET_OPTIONS,
-  remedy: ['Correct or remove the setting in the cluster file, and run ', conditional('ichor apply'), '.'],
+  remedy: ['Correct or remove the setting in the cluster file', thenApply(), '.'],
   texts: {
     kubelet: [
       'failed to parse kubelet flag',

@@ -1,4 +1,4 @@
-import { conditional } from '../../remedy.ts';
+import { thenApply } from '../../remedy.ts';
 import type { Rule } from '../../rule.ts';
 import { ipsOf, lastQuotedLines, onNodes } from '../../search.ts';
 import { NODE_IP } from '../settings.ts';
@@ -15,7 +15,7 @@ export const kubeletWithoutAddress: Rule = {
   title: 'Talos finds no address for the kubelet, and does not start it',
   why: "None of the node's addresses is in `nodeIP.validSubnets`. Talos also leaves out the addresses in the pod and Service subnets.",
   settings: NODE_IP,
-  remedy: ["Make the subnets fit one of the node's addresses, and run ", conditional('ichor apply'), '.'],
+  remedy: ["Make the subnets fit one of the node's addresses", thenApply(), '.'],
   texts: { talos: ['no suitable node IP found'] },
   find: onNodes((node, { at }, matches) => {
     const line = node.logs?.['controller-runtime']?.findLast(({ text }) => matches(text));

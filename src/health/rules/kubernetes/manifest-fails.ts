@@ -1,6 +1,6 @@
 import type { Component, Rule } from '../../rule.ts';
 import { lastQuotedLines, logSinceChange, onNodes, possibleCausesOfDial } from '../../search.ts';
-import { conditional } from '../../remedy.ts';
+import { thenApply } from '../../remedy.ts';
 import { INLINE_MANIFESTS, EXTRA_MANIFESTS } from '../settings.ts';
 
 /** These failures are etcd's, whatever the manifests hold. */
@@ -15,7 +15,7 @@ export const manifestFails: Rule = {
   title: 'Talos cannot fetch or apply one of its manifests',
   why: 'A URL in `extraManifests` is wrong or unreachable, or an inline manifest is invalid.',
   settings: [...EXTRA_MANIFESTS, ...INLINE_MANIFESTS],
-  remedy: ['Correct or remove the manifest in the file, and run ', conditional('ichor apply'), '.'],
+  remedy: ['Correct or remove the manifest in the file', thenApply(), '.'],
   texts: {
     talos: [
       'k8s.ExtraManifestController … error downloading',

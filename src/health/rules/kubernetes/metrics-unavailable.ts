@@ -1,9 +1,9 @@
-import { conditional, type Remedy } from '../../remedy.ts';
+import { thenApply, type Remedy } from '../../remedy.ts';
 import type { Rule } from '../../rule.ts';
 
 export const INSTALL_METRICS_SERVER: Remedy = [
-  'Remove a metrics-server that you installed yourself, write `features: { metrics-server: { install: true } }` in the file, and run ',
-  conditional('ichor apply'),
+  'Remove a metrics-server that you installed yourself, write `features: { metrics-server: { install: true } }` in the file',
+  thenApply(),
   '. That also gives the kubelets certificates that it trusts.',
 ];
 

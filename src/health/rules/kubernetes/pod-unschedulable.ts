@@ -1,7 +1,7 @@
 import type { Rule, Detection } from '../../rule.ts';
 import { namesOf, onPods, OWN_FAULT } from '../../search.ts';
 import type { Evidence, TroubledPod } from '../../evidence.ts';
-import { conditional, inspect } from '../../remedy.ts';
+import { conditional, inspect, thenApply } from '../../remedy.ts';
 import { taintSettings, WORKLOAD_OBJECTS } from '../settings.ts';
 import { isFaultTaint } from '../../object-facts.ts';
 
@@ -17,11 +17,7 @@ export const podUnschedulable: Rule = {
   why: 'The scheduler says why: taints, too little CPU or memory, or a volume on another node. Control planes run no workloads by default.',
   settings: [],
   objects: { kinds: WORKLOAD_OBJECTS },
-  remedy: [
-    'Add a worker, or set `scheduling: true` in the file, and run ',
-    conditional('ichor apply'),
-    ". Otherwise lower the pod's requests.",
-  ],
+  remedy: ['Add a worker, or set `scheduling: true` in the file', thenApply(), ". Otherwise lower the pod's requests."],
   texts: { other: ['nodes are available'] },
   find(evidence) {
     const unscheduled = onPods(

@@ -1,6 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { combineFinders, inDiagnostics, onNodes } from '../../search.ts';
-import { conditional, inspect, type Remedy } from '../../remedy.ts';
+import { conditional, inspect, thenApply, type Remedy } from '../../remedy.ts';
 import { kubeletArgs, kubeletConfig } from '../settings.ts';
 
 export const servingCertificatePending: Rule = {
@@ -37,8 +37,8 @@ function remedyFor(request: string): Remedy {
   return [
     'Approve the request with ',
     conditional('kubectl certificate approve', request),
-    ', and install kubelet-serving-cert-approver so that renewals work. Or remove `rotate-server-certificates`, and run ',
-    conditional('ichor apply'),
+    ', and install kubelet-serving-cert-approver so that renewals work. Or remove `rotate-server-certificates`',
+    thenApply(),
     '.',
   ];
 }

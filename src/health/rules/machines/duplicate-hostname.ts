@@ -1,6 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { onNodes, nodesWithSameValue } from '../../search.ts';
-import { conditional } from '../../remedy.ts';
+import { thenApply } from '../../remedy.ts';
 
 export const duplicateHostname: Rule = {
   id: 'duplicate-hostname',
@@ -9,7 +9,7 @@ export const duplicateHostname: Rule = {
   title: 'Several machines have the same hostname',
   why: 'Their kubelets write to one Node, which then flips between them.',
   settings: ['machine.network.hostname', 'HostnameConfig'],
-  remedy: ['Remove the patch or DHCP option that sets the hostname, and run ', conditional('ichor apply'), '.'],
+  remedy: ['Remove the patch or DHCP option that sets the hostname', thenApply(), '.'],
   find: onNodes((node, evidence) => ({
     involves: nodesWithSameValue(node, evidence, ({ facts }) => facts.identity?.hostname),
     evidence: nodesWithSameValue(node, evidence, ({ facts }) => facts.identity?.hostname).map(

@@ -5,14 +5,14 @@ import type { Rule } from '../../rule.ts';
 import { controlPlaneEvidence, onAnyNode } from '../../search.ts';
 import { failedDials } from '../../messages/failed-dials.ts';
 import { asUnreachable } from '../unreachable.ts';
-import { conditional, inspect, type Remedy } from '../../remedy.ts';
+import { conditional, inspect, thenApply, type Remedy } from '../../remedy.ts';
 
 const CHECKS = ['Check power, cable and console: ', inspect('ichor runbook NODE'), '.'];
 
 const USUAL: Remedy = [
   ...CHECKS,
-  " To replace a dead machine, put the new one's identity in the file and run ",
-  conditional('ichor apply'),
+  " To replace a dead machine, put the new one's identity in the file",
+  thenApply(' and run '),
   '.',
 ];
 
@@ -45,8 +45,8 @@ export const nodeDown: Rule = {
   follows: ['machine'],
   reads: ['observation'],
   restates: ['talos-api'],
-  title: 'The node does not answer',
-  why: 'Nothing answers at its address: the machine is off, has no link, hangs before Talos starts, has booted its USB drive or ISO again, has another address, or a firewall blocks TCP port 50000.',
+  title: 'The node is unreachable',
+  why: 'The machine is off, has no link, hangs before Talos starts, has booted its USB drive or ISO again, has another address, or a firewall blocks TCP port 50000.',
   settings: [],
   remedy: USUAL,
   texts: { other: failedDials(50_000) },

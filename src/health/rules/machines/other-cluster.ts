@@ -1,7 +1,7 @@
 import type { Rule } from '../../rule.ts';
 import { onAnyNode } from '../../search.ts';
 import { isOutdated } from '../../../observe/facts/bundle-state.ts';
-import { conditional } from '../../remedy.ts';
+import { thenApply } from '../../remedy.ts';
 import { FOREIGN_CERTIFICATE } from '../../../reference/start-over.ts';
 
 export const otherCluster: Rule = {
@@ -12,7 +12,7 @@ export const otherCluster: Rule = {
   title: 'The machine belongs to another cluster',
   why: 'Its certificate is not signed by the Talos CA of this bundle: the bundle was regenerated or rotated, the address is reused, or the disk comes from another cluster. A node in maintenance mode gives talosctl the same error.',
   settings: [],
-  remedy: [`${FOREIGN_CERTIFICATE} After either, run `, conditional('ichor apply'), '.'],
+  remedy: [`${FOREIGN_CERTIFICATE} After either`, thenApply(', run '), '.'],
   texts: { talos: ['certificate signed by unknown authority'] },
   find: onAnyNode(
     ({ reached }, { bundle }) =>

@@ -1,6 +1,6 @@
 import type { FailingController, NodeEvidence } from '../../evidence.ts';
 import { failureText, lastingFailures, waitsForOthers } from '../../failing-controllers.ts';
-import { conditional, inspect } from '../../remedy.ts';
+import { conditional, inspect, thenApply } from '../../remedy.ts';
 import { COMPONENTS, type Detection, type Rule } from '../../rule.ts';
 import { isUp, OWN_FAULT } from '../../search.ts';
 import { FIREWALL } from '../settings.ts';
@@ -23,8 +23,8 @@ export const talosControllerFails: Rule = {
   why: 'Talos starts it again and again. Until it succeeds, what it manages may not follow the config.',
   settings: [],
   remedy: [
-    'If the error names a setting, correct it in the cluster file, and run ',
-    conditional('ichor apply'),
+    'If the error names a setting, correct it in the cluster file',
+    thenApply(),
     '. If that setting is right or gone, run ',
     conditional('ichor reboot NODE'),
     '. ',

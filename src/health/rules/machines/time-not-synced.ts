@@ -1,6 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { onNodes } from '../../search.ts';
-import { conditional } from '../../remedy.ts';
+import { thenApply } from '../../remedy.ts';
 import { TIME } from '../settings.ts';
 import { timeHint } from '../../../catalog/time.ts';
 
@@ -13,11 +13,7 @@ export const timeNotSynced: Rule = {
   title: "The node's time is not in sync",
   why: 'etcd and the kubelet wait for time sync. UDP port 123 is blocked, or the time server is wrong. From Talos 1.14 on, the default server is asked over NTS, which also needs TCP port 4460 and fails if a router intercepts NTP.',
   settings: TIME,
-  remedy: [
-    'Set `network.timeservers` to servers that the node can reach by plain NTP, and run ',
-    conditional('ichor apply'),
-    '.',
-  ],
+  remedy: ['Set `network.timeservers` to servers that the node can reach by plain NTP', thenApply(), '.'],
   texts: { talos: ['time is not in sync yet', 'time query error', 'Waiting for … time sync'] },
   find: onNodes(({ problems = [] }) => {
     const problem = problems.find(({ kind }) => kind === 'time');
@@ -25,7 +21,7 @@ export const timeNotSynced: Rule = {
       problem && {
         evidence: [problem.message],
         ...(problem.hint === timeHint(true) && {
-          remedy: [`${problem.hint} After an edit, run `, conditional('ichor apply'), '.'],
+          remedy: [`${problem.hint} Make any edit in the file`, thenApply(), '.'],
         }),
       }
     );

@@ -1,6 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { onNodes } from '../../search.ts';
-import { conditional } from '../../remedy.ts';
+import { thenApply } from '../../remedy.ts';
 import { linkSettings } from '../settings.ts';
 
 export const addressOnTwoLinks: Rule = {
@@ -10,7 +10,7 @@ export const addressOnTwoLinks: Rule = {
   title: 'One address is on several links',
   why: 'A link selector matches more than one network card, so replies leave by the wrong one.',
   settings: [...linkSettings('addresses'), 'LinkAliasConfig'],
-  remedy: ['Select the link by `mac` in the file, and run ', conditional('ichor apply'), '.'],
+  remedy: ['Select the link by `mac` in the file', thenApply(), '.'],
   find: onNodes(({ addresses = [] }) => ({
     evidence: addresses.flatMap(({ address, linkName }, index) => {
       const first = addresses.slice(0, index).find((other) => other.address === address);

@@ -1,6 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { onNodes } from '../../search.ts';
-import { conditional } from '../../remedy.ts';
+import { thenApply } from '../../remedy.ts';
 
 export const checksumErrors: Rule = {
   id: 'checksum-errors',
@@ -9,11 +9,7 @@ export const checksumErrors: Rule = {
   title: 'TCP packets arrive with wrong checksums',
   why: 'With virtio and VXLAN, checksum offload leaves inner packets incomplete. TCP between pods on different nodes fails, while ping works and all Nodes are Ready.',
   settings: ['EthernetConfig.features'],
-  remedy: [
-    "Switch `tx-checksum-ip-generic` off for the nodes' links with an EthernetConfig patch, and run ",
-    conditional('ichor apply'),
-    '.',
-  ],
+  remedy: ["Switch `tx-checksum-ip-generic` off for the nodes' links with an EthernetConfig patch", thenApply(), '.'],
   find: onNodes(
     ({ checksumErrors = 0 }) =>
       checksumErrors >= 3 && { evidence: [`InCsumErrors rose by ${checksumErrors} within a few seconds`] },

@@ -1,6 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { onNodes } from '../../search.ts';
-import { conditional } from '../../remedy.ts';
+import { thenApply } from '../../remedy.ts';
 import { NAME_SERVERS } from '../settings.ts';
 
 const SOURCES: Readonly<Record<string, string>> = {
@@ -19,8 +19,8 @@ export const dnsFails: Rule = {
   why: "Image pulls and time sync need DNS. CoreDNS forwards to the node's resolver, so pods cannot resolve external names either.",
   settings: NAME_SERVERS,
   remedy: [
-    'Let the node reach its name servers on port 53, or set other `network.nameservers` and run ',
-    conditional('ichor apply'),
+    'Let the node reach its name servers on port 53, or set other `network.nameservers`',
+    thenApply(' and run '),
     '.',
   ],
   texts: {

@@ -1,7 +1,7 @@
 import type { Rule, Detection } from '../../rule.ts';
 import { namesOf, nodeAt, onCluster, controlPlaneEvidence } from '../../search.ts';
 import type { ClientFailure } from '../../condition.ts';
-import { conditional } from '../../remedy.ts';
+import { thenApply } from '../../remedy.ts';
 import { FIREWALL } from '../settings.ts';
 
 const FAILURE_TEXTS: Partial<Record<ClientFailure, Pick<Detection, 'message' | 'remedy'>>> = {
@@ -11,7 +11,7 @@ const FAILURE_TEXTS: Partial<Record<ClientFailure, Pick<Detection, 'message' | '
   },
   name: {
     message: "The certificate at the endpoint lacks the endpoint's name",
-    remedy: ['Add the name to `certSANs` in the file, and run ', conditional('ichor apply'), '.'],
+    remedy: ['Add the name to `certSANs` in the file', thenApply(), '.'],
   },
   certificate: {
     message: 'The endpoint does not present a valid certificate for this cluster',

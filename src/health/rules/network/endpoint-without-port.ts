@@ -1,6 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { nodeAt, onCluster } from '../../search.ts';
-import { conditional } from '../../remedy.ts';
+import { thenApply } from '../../remedy.ts';
 
 export const endpointWithoutPort: Rule = {
   id: 'endpoint-without-port',
@@ -10,7 +10,7 @@ export const endpointWithoutPort: Rule = {
   title: 'The endpoint uses port 443, but the API server listens on 6443',
   why: 'A URL without a port means 443, and no load balancer forwards that port to 6443.',
   settings: [],
-  remedy: ['Add `:6443` to `endpoint` in the file, and run ', conditional('ichor apply'), '.'],
+  remedy: ['Add `:6443` to `endpoint` in the file', thenApply(), '.'],
   texts: { other: ['dial tcp …:443: connect: connection refused'] },
   find: onCluster(
     (evidence) =>

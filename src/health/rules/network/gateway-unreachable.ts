@@ -1,6 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { onNodes } from '../../search.ts';
-import { conditional } from '../../remedy.ts';
+import { thenApply } from '../../remedy.ts';
 import { linkSettings, ifQuoted } from '../settings.ts';
 
 export const gatewayUnreachable: Rule = {
@@ -13,7 +13,7 @@ export const gatewayUnreachable: Rule = {
   settings: ifQuoted(...linkSettings('routes')),
   withoutSetting:
     'No config sets that gateway. Correct it where it comes from, such as the DHCP server, or bring the router back.',
-  remedy: ['Correct `network.gateway` and run ', conditional('ichor apply'), ', or bring the router back.'],
+  remedy: ['Correct `network.gateway`', thenApply(' and run '), ', or bring the router back.'],
   find: onNodes(({ routes = [], silentNeighbours = [] }) => ({
     evidence: routes.flatMap(({ destination, gateway }) =>
       destination === '' && silentNeighbours.includes(gateway)

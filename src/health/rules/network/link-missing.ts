@@ -1,6 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { onNodes } from '../../search.ts';
-import { conditional } from '../../remedy.ts';
+import { thenApply } from '../../remedy.ts';
 import { linkSettings } from '../settings.ts';
 
 export const linkMissing: Rule = {
@@ -10,7 +10,7 @@ export const linkMissing: Rule = {
   title: 'The config names a network link that the node does not have',
   why: 'Talos ignores the settings of a missing link. Names such as eth0 differ between machines, and change with firmware.',
   settings: linkSettings('addresses'),
-  remedy: ['Select the link by `mac` in the file, and run ', conditional('ichor apply'), '.'],
+  remedy: ['Select the link by `mac` in the file', thenApply(), '.'],
   find: onNodes(({ config, links, isContainer }) => ({
     evidence:
       links === undefined || isContainer

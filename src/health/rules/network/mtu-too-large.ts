@@ -1,7 +1,7 @@
 import type { Rule } from '../../rule.ts';
 import { blockedInboundPorts, isLossy } from '../../facts.ts';
 import { ipsOf, nodeAt, onNodes } from '../../search.ts';
-import { conditional } from '../../remedy.ts';
+import { thenApply } from '../../remedy.ts';
 import { linkSettings } from '../settings.ts';
 
 /** The payload size from which a packet counts as full: the smallest MTU that IPv6 allows, minus the headers. */
@@ -16,8 +16,8 @@ export const mtuTooLarge: Rule = {
   why: "Connections are established, but stall at the first full-size packet. The node's MTU is larger than the switch, the VLAN or a tunnel carries.",
   settings: linkSettings('mtu'),
   remedy: [
-    'Check the MTU of the links and switch ports of both nodes. Raise it along the path, or lower `mtu` in the file and run ',
-    conditional('ichor apply'),
+    'Check the MTU of the links and switch ports of both nodes. Raise it along the path, or lower `mtu` in the file',
+    thenApply(' and run '),
     '.',
   ],
   find: onNodes((node, evidence) => {

@@ -1,6 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { inLogs } from '../../search.ts';
-import { conditional } from '../../remedy.ts';
+import { thenApply } from '../../remedy.ts';
 
 export const nameNotInCertificate: Rule = {
   id: 'name-not-in-certificate',
@@ -9,11 +9,7 @@ export const nameNotInCertificate: Rule = {
   title: "The API's certificate lacks the name that the client connects to",
   why: "The name or address was added after the certificate's names were set.",
   settings: ['cluster.apiServer.certSANs', 'KubeAPIServerConfig.certExtraSANs'],
-  remedy: [
-    'Add the name to `certSANs` in the cluster file, and run ',
-    conditional('ichor apply'),
-    '. No reboot is needed.',
-  ],
+  remedy: ['Add the name to `certSANs` in the cluster file', thenApply(), '. No reboot is needed.'],
   texts: { talos: ['certificate is valid for …, not'] },
   find: inLogs('kubelet', 'controller-runtime'),
 };

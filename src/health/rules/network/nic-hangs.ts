@@ -1,4 +1,4 @@
-import { conditional } from '../../remedy.ts';
+import { thenApply } from '../../remedy.ts';
 import type { Rule } from '../../rule.ts';
 import { lastQuotedLines, logOf, onNodes } from '../../search.ts';
 
@@ -14,8 +14,8 @@ export const nicHangs: Rule = {
   why: "The card stops sending until its driver resets it, so the node drops off the network. Intel's I219 (e1000e) is known to do that with segmentation offload.",
   settings: ['EthernetConfig.features'],
   remedy: [
-    'Set `tx-tcp-segmentation: false` and `tx-tcp6-segmentation: false` under `features` in an EthernetConfig patch for that link, and run ',
-    conditional('ichor apply'),
+    'Set `tx-tcp-segmentation: false` and `tx-tcp6-segmentation: false` under `features` in an EthernetConfig patch for that link',
+    thenApply(),
     '. If it hangs again, update the BIOS and turn off ASPM there, or use another card.',
   ],
   texts: { assumed: ['Detected Hardware Unit Hang', 'NETDEV WATCHDOG … timed out'] },

@@ -1,6 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { onNodes } from '../../search.ts';
-import { conditional } from '../../remedy.ts';
+import { thenApply } from '../../remedy.ts';
 import { NODE_IP, ETCD_SUBNETS } from '../settings.ts';
 
 export const tailnetAddress: Rule = {
@@ -11,7 +11,7 @@ export const tailnetAddress: Rule = {
   title: "Kubernetes or etcd uses the node's tailnet address",
   why: 'Talos chose the tailnet address because no subnet is pinned. The cluster then fails whenever the tailnet does.',
   settings: [...NODE_IP, ...ETCD_SUBNETS],
-  remedy: ['Set `network.subnet` in the file, and run ', conditional('ichor apply'), '.'],
+  remedy: ['Set `network.subnet` in the file', thenApply(), '.'],
   find: onNodes(({ addresses = [], facts, wanted }) => ({
     evidence: addresses.flatMap(({ linkName, address }) => {
       const ip = address.replace(/\/.*/, '');

@@ -3,7 +3,7 @@ import type { NodeEvidence } from '../../evidence.ts';
 import { serviceNamed } from '../../object-facts.ts';
 import { ipsOf, namesOf, nodeAt, onCluster, controlPlaneEvidence } from '../../search.ts';
 import { POD_COMPONENTS, type Rule } from '../../rule.ts';
-import { conditional, type Remedy } from '../../remedy.ts';
+import { conditional, thenApply, type Remedy } from '../../remedy.ts';
 import { apiServerArgs } from '../settings.ts';
 
 export const apiAdvertisedWrongly: Rule = {
@@ -16,7 +16,7 @@ export const apiAdvertisedWrongly: Rule = {
   title: 'An API server advertises an address that no node has',
   why: 'Pods reach the API through the Service `kubernetes`, which sends a share of their connections to that address.',
   settings: apiServerArgs('advertise-address'),
-  remedy: ["Remove `advertise-address` from the API server's `extraArgs`, and run ", conditional('ichor apply'), '.'],
+  remedy: ["Remove `advertise-address` from the API server's `extraArgs`", thenApply(), '.'],
   find: onCluster((evidence) => {
     const ready = serviceNamed(evidence, 'default/kubernetes')?.ready ?? [];
     const unlisted = controlPlaneEvidence(evidence).filter((node) => !ipsOf(node).some((ip) => ready.includes(ip)));

@@ -1,6 +1,6 @@
 import { onCluster } from '../../search.ts';
 import type { Rule } from '../../rule.ts';
-import { conditional } from '../../remedy.ts';
+import { thenApply } from '../../remedy.ts';
 
 const ESSENTIAL =
   /^(deployment|replicaset|daemonset|statefulset|(cron)?job|endpointslice|namespace|garbagecollector|serviceaccount|nodelifecycle)(controller)?$/;
@@ -12,7 +12,7 @@ export const controllerDisabled: Rule = {
   title: 'An essential controller is switched off',
   why: 'The API server accepts the objects that this controller manages, but nothing acts on them.',
   settings: ['cluster.controllerManager.extraArgs.controllers', 'KubeControllerManagerConfig.extraArgs.controllers'],
-  remedy: ["Correct `controllers` in the controller manager's `extraArgs`, and run ", conditional('ichor apply'), '.'],
+  remedy: ["Correct `controllers` in the controller manager's `extraArgs`", thenApply(), '.'],
   find: onCluster(({ kubernetes }) => ({
     evidence: (kubernetes?.disabledControllers ?? []).flatMap((name) =>
       ESSENTIAL.test(name.replaceAll('-', '')) ? `kube-controller-manager has -${name} in --controllers` : [],

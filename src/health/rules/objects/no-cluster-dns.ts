@@ -1,4 +1,4 @@
-import { conditional, inspect } from '../../remedy.ts';
+import { inspect, thenApply } from '../../remedy.ts';
 import type { Rule } from '../../rule.ts';
 import { namesOf, onCluster } from '../../search.ts';
 
@@ -14,8 +14,8 @@ export const noClusterDns: Rule = {
   why: 'Pods cannot resolve any name, not even those of Services.',
   objects: { kinds: ['Service', 'Deployment'], of: 'coredns' },
   remedy: [
-    "If the kubelet's `clusterDNS` is wrong, correct it. If CoreDNS is off in the file, turn it on or install your own DNS server. Then run ",
-    conditional('ichor apply'),
+    "If the kubelet's `clusterDNS` is wrong, correct it. If CoreDNS is off in the file, turn it on or install your own DNS server",
+    thenApply('. Then run '),
     '. Otherwise ',
     inspect('kubectl -n kube-system describe service kube-dns'),
     ' shows which pods it selects.',

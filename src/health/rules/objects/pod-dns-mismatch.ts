@@ -1,7 +1,7 @@
 import { dnsServiceName, isServedByCoreDns, hasActiveWorkload, serviceNamed } from '../../object-facts.ts';
 import { nodeAt, onNodes } from '../../search.ts';
 import type { Rule } from '../../rule.ts';
-import { conditional } from '../../remedy.ts';
+import { conditional, thenApply } from '../../remedy.ts';
 import { kubeletArgs, kubeletConfig } from '../settings.ts';
 
 export const podDnsMismatch: Rule = {
@@ -20,8 +20,8 @@ export const podDnsMismatch: Rule = {
   ],
   afterwards: ' Pods that started meanwhile keep the wrong settings until they are recreated.',
   remedy: [
-    "Correct the kubelet's `clusterDNS` or `clusterDomain` and run ",
-    conditional('ichor apply'),
+    "Correct the kubelet's `clusterDNS` or `clusterDomain`",
+    thenApply(' and run '),
     ', or correct the Corefile with ',
     conditional('kubectl -n kube-system edit configmap coredns'),
     '.',
@@ -44,11 +44,7 @@ export const podDnsMismatch: Rule = {
       );
     if (address !== undefined && !isServed)
       return {
-        remedy: [
-          `Set the kubelet's \`clusterDNS\` to ${address} or remove it, and run `,
-          conditional('ichor apply'),
-          '.',
-        ],
+        remedy: [`Set the kubelet's \`clusterDNS\` to ${address} or remove it`, thenApply(), '.'],
         evidence: [`pods ask ${podDns.servers.join(', ')}, and ${name.replace('kube-system/', '')} has ${address}`],
       };
     return (

@@ -4,7 +4,7 @@ import { namesOf, nodeNamed, controlPlaneEvidence, combineFinders, possibleCause
 import type { Detection, Rule } from '../../rule.ts';
 import { POD_OBJECTS, apiServerArgs } from '../settings.ts';
 import type { Evidence } from '../../evidence.ts';
-import { conditional } from '../../remedy.ts';
+import { thenApply } from '../../remedy.ts';
 
 export const NETWORK_POD_FAILURE: RegExp =
   /failed to (list|watch|retrieve node)|sync failed|failed to execute iptables|plugin\/errors(?!.*HINFO).*(timeout|refused|unreachable|no route)/i;
@@ -84,8 +84,8 @@ function inApiServers(evidence: Evidence): readonly Detection[] {
           'KubeAuthenticationConfig.configuration.jwt.issuer',
         ],
         remedy: [
-          'Make the issuer reachable from the control planes, or correct its URL or CA and run ',
-          conditional('ichor apply'),
+          'Make the issuer reachable from the control planes, or correct its URL or CA',
+          thenApply(' and run '),
           '.',
         ],
       },

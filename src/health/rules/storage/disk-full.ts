@@ -2,18 +2,14 @@ import { binarySize } from '../../../base/byte-size.ts';
 import { EARLY_IMAGE_CLEARING } from '../../../catalog/image-space.ts';
 import type { Rule } from '../../rule.ts';
 import { onNodes } from '../../search.ts';
-import { conditional, inspect, type Remedy } from '../../remedy.ts';
+import { conditional, inspect, thenApply, type Remedy } from '../../remedy.ts';
 import { kubeletArgs, kubeletConfig } from '../settings.ts';
 import type { FolderSize } from '../../evidence.ts';
 import { fullMounts } from '../../facts.ts';
 import { removeHostFile } from '../host-files.ts';
 
 const THRESHOLDS = Object.entries(EARLY_IMAGE_CLEARING).map(([key, value]) => `\`${key}: ${value}\``);
-const CLEAR_IMAGES = [
-  `give the kubelet ${THRESHOLDS.join(' and ')} in a patch, and run `,
-  conditional('ichor apply'),
-  '.',
-];
+const CLEAR_IMAGES = [`give the kubelet ${THRESHOLDS.join(' and ')} in a patch`, thenApply(), '.'];
 const ENLARGE = " Otherwise enlarge the disk, or move pods' data to a volume of its own.";
 const IMAGES = '/var/lib/containerd';
 const CONTENTS: ReadonlyMap<string, string> = new Map([

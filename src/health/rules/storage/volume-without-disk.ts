@@ -1,6 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { inVolumes } from '../../search.ts';
-import { conditional, inspect } from '../../remedy.ts';
+import { inspect, thenApply } from '../../remedy.ts';
 
 export const volumeWithoutDisk: Rule = {
   id: 'volume-without-disk',
@@ -12,8 +12,8 @@ export const volumeWithoutDisk: Rule = {
   settings: ['UserVolumeConfig', 'VolumeConfig'],
   remedy: [
     inspect('ichor status'),
-    " lists the disks. Reconnect a missing disk, or correct the volume's `disk` in the file, and run ",
-    conditional('ichor apply'),
+    " lists the disks. Reconnect a missing disk, or correct the volume's `disk` in the file",
+    thenApply(),
     '.',
   ],
   texts: { talos: ['no disks matched selector for volume'] },

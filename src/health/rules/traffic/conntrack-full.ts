@@ -1,6 +1,6 @@
 import { lastQuotedLines, logSinceChange, onNodes } from '../../search.ts';
 import type { Rule } from '../../rule.ts';
-import { conditional } from '../../remedy.ts';
+import { thenApply } from '../../remedy.ts';
 import { sysctls } from '../settings.ts';
 
 export const conntrackFull: Rule = {
@@ -11,8 +11,8 @@ export const conntrackFull: Rule = {
   why: 'The kernel drops the first packet of each new connection.',
   settings: sysctls('net.netfilter.nf_conntrack_max', 'net.nf_conntrack_max'),
   remedy: [
-    'Find the pod that opens so many connections, or raise the sysctl `net.netfilter.nf_conntrack_max` and run ',
-    conditional('ichor apply'),
+    'Find the pod that opens so many connections, or raise the sysctl `net.netfilter.nf_conntrack_max`',
+    thenApply(' and run '),
     '.',
   ],
   texts: { other: ['nf_conntrack: table full'] },

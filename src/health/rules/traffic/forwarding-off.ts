@@ -1,7 +1,7 @@
 import { hasActiveWorkload } from '../../object-facts.ts';
 import { onNodes } from '../../search.ts';
 import { POD_COMPONENTS, type Rule } from '../../rule.ts';
-import { conditional } from '../../remedy.ts';
+import { conditional, thenApply } from '../../remedy.ts';
 import { sysctls } from '../settings.ts';
 
 export const forwardingOff: Rule = {
@@ -12,7 +12,7 @@ export const forwardingOff: Rule = {
   title: 'A kernel setting that pod traffic needs is off',
   why: 'Without `ip_forward`, pod traffic cannot leave the node. Without `bridge-nf-call-iptables`, a Service fails whenever it picks a pod on the same node.',
   settings: sysctls('net.ipv4.ip_forward', 'net.ipv4.conf.all.forwarding', 'net.bridge.bridge-nf-call-iptables'),
-  remedy: ['Remove the setting from the sysctls, and run ', conditional('ichor apply'), '.'],
+  remedy: ['Remove the setting from the sysctls', thenApply(), '.'],
   withoutSetting: [
     'No config sets it, so a privileged pod has. Stop that pod, and run ',
     conditional('ichor reboot NODE'),

@@ -1,7 +1,7 @@
 import type { Rule } from '../../rule.ts';
 import { onCluster } from '../../search.ts';
 import { kubernetesVersions } from '../../facts.ts';
-import { cure, conditional } from '../../remedy.ts';
+import { cure, thenApply } from '../../remedy.ts';
 import { activityText } from '../../../kubernetes/version-owners.ts';
 
 export const kubernetesUpgradeUnfinished: Rule = {
@@ -25,8 +25,8 @@ export const kubernetesUpgradeUnfinished: Rule = {
       evidence: behind,
       ...(newer !== undefined && {
         remedy: [
-          `Set \`kubernetes: ${newer}\` in the cluster file, unless you want a downgrade. Then run `,
-          conditional('ichor apply'),
+          `Set \`kubernetes: ${newer}\` in the cluster file, unless you want a downgrade`,
+          thenApply('. Then run '),
           '.',
         ],
       }),

@@ -45,6 +45,7 @@ import { summarizeContents } from '../../../images/disks/foreign.ts';
 import { assertBootable, installerIn } from '../secure-boot.ts';
 import { decimalSize } from '../../../base/byte-size.ts';
 import { reservationObstacles } from '../../config/index.ts';
+import { NOTHING_CHANGED } from '../../../base/no-change.ts';
 
 /**
  * `without` lists new-cluster defaults that this cluster lacks. `rebuilds` adds a rebuild mark to the config. `mayRun` means that the
@@ -228,7 +229,7 @@ function requestsFor(step: ApplyStep, tools: StepTools, machine: Machine | undef
       'refused',
       `${node.name} has booted Talos ${talos}, and Ichor cannot tell which disk its config selects`,
       {
-        hint: `Nothing was changed. Select the install disk by its serial number, or boot an image of ${node.talos}.`,
+        hint: `${NOTHING_CHANGED} Select the install disk by its serial number, or boot an image of ${node.talos}.`,
       },
     );
   const { stored, active } = installerConfigs(config, talos, target.disk.devPath, cards);
@@ -335,8 +336,8 @@ async function dryRunConfig({ name, session, options }: OpenNode, config: string
     throw new IchorError('failed', `${name} refuses its config: ${reason.message}`, {
       cause: reason,
       hint: reason.message.includes('not registered')
-        ? 'Nothing was changed. The machine has booted a Talos that is too old for its config: boot it from a newer image (`ichor image urls`).'
-        : 'Nothing was changed. `ichor render` writes the config that was refused; `ichor check` may show the cause.',
+        ? `${NOTHING_CHANGED} The machine has booted a Talos that is too old for its config: boot it from a newer image (\`ichor image urls\`).`
+        : `${NOTHING_CHANGED} \`ichor render\` writes the config that was refused; \`ichor check\` may show the cause.`,
     });
   }
 }

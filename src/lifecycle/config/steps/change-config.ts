@@ -217,7 +217,7 @@ export function configChangeSketch(draft: Draft, change: PendingChange): Sketch<
   const restarts = servicesRestartedBy(differences, node, observed);
   const isSafeRestart = restarts.length > 0 && differences.every((one) => isSafeBesideDeadNode(observed, one));
   const without = isSafeRestart ? deadNodesLeftOut(draft.input) : [];
-  const unreported = differences.filter((one) => !isConfirmed(observed, one));
+  const unreported = differences.filter((one) => !isConfirmed(node, observed, one));
   // The edit waits for whatever its restart would wait for.
   const needsKubelet =
     isCompletedBy('restart-kubelet', observed, differences) &&
@@ -253,13 +253,14 @@ function isCompletedBy(kind: Restart, observed: NodeObservation, differences: re
 }
 
 /** True if the step observes the change's whole effect. The kernel reports the values that Talos has set, and not those that it has taken back. */
-function isConfirmed(observed: NodeObservation, difference: ConfigDifference): boolean {
+function isConfirmed(node: PendingChange['node'], observed: NodeObservation, difference: ConfigDifference): boolean {
   if (aftereffectsAt(observed, [difference.place]).length > 0) return false;
   // Tailscale restarts, and keeps some of its settings all the same.
   if (TAILSCALE_SERVICE.has(difference)) return false;
   const component = confirmingComponent(difference);
   if (component === 'kernel') return difference.change !== 'removed';
-  return component !== undefined || difference.effect?.kind === 'restart';
+  // A worker has no API server that could restart with its settings.
+  return component !== undefined || servicesRestartedBy([difference], node, observed).length > 0;
 }
 
 function changeMs(restarts: readonly string[]): number {

@@ -76,7 +76,11 @@ export const rebootForConfig = defineStep<RebootStep>({
     repairs: args.mends === true,
     drains: args.drain !== false,
   }),
-  outcome: ({ args }) => ({ does: args.drain === false ? ['reboot'] : ['drain', 'reboot'], settings: args.changes, finished: 'SETTINGS changed, rebooted' }),
+  outcome: ({ args }) => ({
+    does: args.drain === false ? ['reboot'] : ['drain', 'reboot'],
+    settings: args.changes,
+    finished: 'SETTINGS changed, rebooted',
+  }),
   describe: (step) => `reboot ${step.node} with a changed config: ${step.args.changes.join(', ')}`,
   judge,
   action: {

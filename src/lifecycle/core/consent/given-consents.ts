@@ -17,6 +17,7 @@ import {
   type PlannedConsent,
 } from './consent.ts';
 import { meaningsOf } from './short-forms.ts';
+import { NOTHING_CHANGED } from '../../../base/no-change.ts';
 
 /** The things that a consent can be about. */
 export interface Subjects {
@@ -83,7 +84,7 @@ export class GivenConsents {
         return new IchorError(
           'refused',
           `\`--confirm ${typed}\` would allow ${words.length} different things: ${meant.map(({ loss }) => loss).join('; ')}`,
-          { hint: `Nothing was changed. List the consents that you want to give: ${confirmText(words)}.` },
+          { hint: `${NOTHING_CHANGED} List the consents that you want to give: ${confirmText(words)}.` },
         );
     }
     return undefined;

@@ -43,7 +43,13 @@ export type EventBody =
    * `manual` is sent once and names a task that the user must do on the node while the step waits. `isNotice` marks a warning or hint, and
    * `isDetail` a message that a log prints only with `--verbose`.
    */
-  | { readonly kind: 'step-progress'; readonly message: string; readonly manual?: ManualTask; readonly isNotice?: true; readonly isDetail?: true }
+  | {
+      readonly kind: 'step-progress';
+      readonly message: string;
+      readonly manual?: ManualTask;
+      readonly isNotice?: true;
+      readonly isDetail?: true;
+    }
   /** `remark` is the part of the evidence that the plan could not know, such as the restarts that were seen. */
   | { readonly kind: 'step-done'; readonly evidence: string; readonly tookMs: number; readonly remark?: string }
   | { readonly kind: 'step-skipped'; readonly evidence: string }

@@ -209,7 +209,10 @@ export class NodeClearing {
 
     if (scope.kind === 'partial') await this.#movePods(objects, registered, scope.leaving, signal);
     else if (!this.hasCordoned)
-      report(`no other node can take the pods of ${node}: they stop with it, and start again when it is back`, 'detail');
+      report(
+        `no other node can take the pods of ${node}: they stop with it, and start again when it is back`,
+        'detail',
+      );
 
     this.#undrainedPods = await runningReplicas(objects, registered.name, { signal }).catch(() => []);
     if (registered.ready) await this.#stopVolumeUsers(objects, registered.name, signal);

@@ -133,7 +133,12 @@ export class StepReport {
   }
 
   progress(message: string, kind?: Parameters<Report>[1]): void {
-    this.emit({ kind: 'step-progress', message, ...(kind === 'notice' && { isNotice: true }), ...(kind === 'detail' && { isDetail: true }) });
+    this.emit({
+      kind: 'step-progress',
+      message,
+      ...(kind === 'notice' && { isNotice: true }),
+      ...(kind === 'detail' && { isDetail: true }),
+    });
   }
 
   finish(evidence: string, tookMs: number, remark?: string): StepOutcome {

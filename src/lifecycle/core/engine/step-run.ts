@@ -237,7 +237,10 @@ export class StepRun {
         const wait = await this.#clearing.finish(observation, this.#isAway(), signal);
         if (wait !== undefined) return { kind: 'wait', wait };
         const tookMs = monotonic(engine.clock) - this.#startedAt;
-        return { kind: 'end', outcome: this.#report.finish(this.#evidence ?? judgement.evidence, tookMs, judgement.remark) };
+        return {
+          kind: 'end',
+          outcome: this.#report.finish(this.#evidence ?? judgement.evidence, tookMs, judgement.remark),
+        };
       }
       case 'replan':
         return this.#deferToNextPlan(judgement.why);

@@ -6,6 +6,7 @@ import { valueOf, type Observation } from '../../../observe/facts/observation.ts
 import { byRule } from '../../../reference/rules/rules.ts';
 import type { Finding } from '../../../spec/finding.ts';
 import { SECRET_TITLES, type SecretName } from '../../../talos/secrets-bundle.ts';
+import { NOTHING_CHANGED } from '../../../base/no-change.ts';
 
 type HintedFinding = Finding & { readonly hint: string };
 
@@ -31,7 +32,7 @@ export function outdatedBundle(bundle: BundleState | undefined): HintedFinding |
 }
 
 export function bundleRefusal({ message, hint }: Pick<HintedFinding, 'message' | 'hint'>): IchorError {
-  return new IchorError('refused', message, { hint: `Nothing was changed. ${hint}` });
+  return new IchorError('refused', message, { hint: `${NOTHING_CHANGED} ${hint}` });
 }
 
 /** The message for a node that has neither the old nor the new Talos CA during a rotation. */
@@ -47,7 +48,7 @@ export function unknownTalosCaMessage(
 
 export function unfinishedRotation(request: string, consequence: string): IchorError {
   return new IchorError('refused', `\`ichor rotate ${request}\` has not finished, so ${consequence}`, {
-    hint: `Nothing was changed. Run \`ichor rotate ${request}\` to finish it.`,
+    hint: `${NOTHING_CHANGED} Run \`ichor rotate ${request}\` to finish it.`,
   });
 }
 

@@ -12,6 +12,7 @@ import { draftOf, type Draft, type PlanInput } from '../step/draft.ts';
 import { planOf } from './finish-plan.ts';
 import { countsTowardDisruptionLimit } from './invariants.ts';
 import type { Plan } from './plan.ts';
+import { NOTHING_CHANGED } from '../../../base/no-change.ts';
 
 /** `add` adds the command's own steps, and returns its findings or adds them to the draft. `isForGood` means that the node leaves the cluster. */
 export function planOnNode(
@@ -48,6 +49,6 @@ function endpointFindings(
   const message = `${node} is the endpoint ${host}: without it no kubeconfig reaches the cluster`;
   const hint = 'Set `endpoint` to a VIP or another control plane, and run `ichor apply`.';
   if (isForGood && answers)
-    throw new IchorError('refused', message, { hint: `Nothing was changed. ${hint} Then remove it.` });
+    throw new IchorError('refused', message, { hint: `${NOTHING_CHANGED} ${hint} Then remove it.` });
   return [{ ...byRule('endpoint-goes'), message, ...(isForGood && { hint }), node }];
 }

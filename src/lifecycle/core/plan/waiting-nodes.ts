@@ -10,6 +10,7 @@ import type { Cluster } from '../../../spec/model.ts';
 import type { NodeDifference, PlanInput } from '../step/draft.ts';
 import { traitsOf } from '../step/step-kind.ts';
 import { subplanForNodes, type Plan } from './plan.ts';
+import { NOTHING_CHANGED } from '../../../base/no-change.ts';
 
 /** Restricts the plan to these nodes. A node that must wait for unselected nodes is listed under `differences`. */
 export function planForNodes(whole: Plan, names: ReadonlySet<string>, { cluster, observation }: PlanInput): Plan {
@@ -57,7 +58,7 @@ function refusePartialOutage({ steps }: Plan, names: ReadonlySet<string>): void 
     'refused',
     `the plan changes the network of all pods, and cannot leave out ${omitted.join(', ')}`,
     {
-      hint: 'Nothing was changed. Run it without `--node`.',
+      hint: `${NOTHING_CHANGED} Run it without \`--node\`.`,
     },
   );
 }

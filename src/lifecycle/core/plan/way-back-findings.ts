@@ -21,14 +21,15 @@ export function wayBackFindings(cluster: Cluster, steps: readonly Step[]): reado
   const hasSync = steps.some((step) => traitsOf(step).syncsManifests);
 
   const promises = [
-    configs.length > 0 && `a config change on ${nodesOf(configs)} that breaks its node or the pod test is taken back`,
-    versions.length > 0 && `an upgrade of ${nodesOf(versions)} that breaks its node is taken back on that node`,
+    configs.length > 0 &&
+      `Ichor reverts the config change on ${nodesOf(configs)} if it breaks the node or the pod test`,
+    versions.length > 0 && `Ichor rolls the upgrade back on a node that it breaks (${nodesOf(versions)})`,
     versions.some(bringsEtcdMinor) &&
-      'the upgrade brings a new minor of etcd, so it cannot be taken back once the last control plane has it',
-    trials.length > 0 && `a network change on ${nodesOf(trials)} is taken back only during its own trial`,
+      'the upgrade brings a new minor of etcd, so it cannot be reverted once the last control plane has it',
+    trials.length > 0 && `Ichor reverts the network change on ${nodesOf(trials)} only while it tries that change`,
     hasSync &&
       configs.some((step) => traitsOf(step).precedesManifests) &&
-      "a change of Talos' manifests cannot be taken back once they are synced",
+      "a change of Talos' manifests cannot be reverted once they are synced",
   ];
 
   // A node that is only being installed has no former config to speak of.
@@ -40,7 +41,7 @@ export function wayBackFindings(cluster: Cluster, steps: readonly Step[]): reado
     const titles = new Set(alike.map(({ step }) => withoutNodeName(kindOf(step).describe(step), step.node)));
     const [title] = titles;
     const more = titles.size === 1 ? '' : ` (and ${titles.size - 1} more)`;
-    return `on ${nodesOf(alike.map(({ step }) => step))}, "${title}"${more} cannot be taken back, since ${why}`;
+    return `on ${nodesOf(alike.map(({ step }) => step))}, "${title}"${more} cannot be reverted, since ${why}`;
   });
 
   return [...promises, ...limits].flatMap((message) => (message === false ? [] : { ...byRule('way-back'), message }));

@@ -4,6 +4,7 @@ import { verified, verifySnapshot, type SnapshotOrigin, type WholeSnapshot } fro
 import { IchorError, messageOf } from '../../../base/errors.ts';
 import type { StepTools } from '../step/step-context.ts';
 import { openNode, type OpenNode } from '../step/change-node.ts';
+import { NOTHING_CHANGED } from '../../../base/no-change.ts';
 
 export interface DatabaseSaveOptions extends Pick<StepTools, 'reach'> {
   readonly nodes: readonly string[];
@@ -35,7 +36,7 @@ export async function saveSnapshot(saving: DatabaseSaveOptions, otherwise: strin
     problems.push(`${node}: ${saved.why}`);
   }
   throw new IchorError('failed', `no etcd database could be saved: ${problems.join('; ')}`, {
-    hint: `Nothing was changed. ${otherwise}`,
+    hint: `${NOTHING_CHANGED} ${otherwise}`,
   });
 }
 

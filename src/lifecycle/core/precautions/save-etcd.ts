@@ -11,6 +11,7 @@ import { definePrecaution } from './precaution.ts';
 import { GO, wait } from '../step/step-kind.ts';
 import type { ClusterStep, Texts } from '../step/step.ts';
 import type { BackupOccasion } from '../step/traits.ts';
+import { NOTHING_CHANGED } from '../../../base/no-change.ts';
 
 export type SaveEtcdArguments = {
   occasion: BackupOccasion;
@@ -88,7 +89,7 @@ async function saveBeforeErasure(
     const message = `the etcd database of ${node} could not be saved (${why})`;
     if (args.into !== undefined && saving.nodes.length === 1)
       throw new IchorError('failed', message, {
-        hint: 'Nothing was changed. Run this again, or specify an existing snapshot with `--snapshot`.',
+        hint: `${NOTHING_CHANGED} Run this again, or specify an existing snapshot with \`--snapshot\`.`,
       });
     if (isWaived(node) || (isUnreadable && args.mayBeUnreadable)) return report(`warning: ${message}`, 'notice');
     throw new IchorError(args.occasion === 'recovery' ? 'refused' : 'failed', message, {

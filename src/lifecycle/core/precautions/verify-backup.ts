@@ -7,6 +7,7 @@ import { IchorError } from '../../../base/errors.ts';
 import { NO_OUTCOME } from '../step/outcome.ts';
 import { definePrecaution } from './precaution.ts';
 import type { ClusterStep } from '../step/step.ts';
+import { NOTHING_CHANGED } from '../../../base/no-change.ts';
 
 export const verifyBackup = definePrecaution<ClusterStep<{ path: string; revision?: number }>>({
   kind: 'verify-backup',
@@ -17,7 +18,7 @@ export const verifyBackup = definePrecaution<ClusterStep<{ path: string; revisio
     const { revision } = await requireIntactDatabase(snapshot);
     if (revision === (args.revision ?? revision)) return `${args.path} is intact`;
     throw new IchorError('world-moved', `${args.path} has changed since the plan was made`, {
-      hint: 'Nothing was changed. Run this again.',
+      hint: `${NOTHING_CHANGED} Run this again.`,
     });
   },
 });

@@ -17,6 +17,7 @@ import { needsLease, whyNoLease, type Acquisition } from '../engine/run-lease.ts
 import type { EventBody } from '../engine/event.ts';
 import { refusalUnderPods } from './mount-guard.ts';
 import { Approval, isHighImpact } from './approval.ts';
+import { NOTHING_CHANGED } from '../../../base/no-change.ts';
 
 /** No other run can have begun and ended during a shorter prompt. */
 const BRIEF_PROMPT_MS = 1_000;
@@ -230,7 +231,7 @@ function outOfDate(session: Session, why: string, steps: readonly Step[]): Ichor
 }
 
 function doneSoFar({ approval }: Session): string {
-  return approval?.hasBegun === true ? 'The steps of the earlier plan are done.' : 'Nothing was changed.';
+  return approval?.hasBegun === true ? 'The steps of the earlier plan are done.' : NOTHING_CHANGED;
 }
 
 /** Nobody can be asked about a saved plan, so the run finishes its work without the `fresh` steps and their dependents. */
@@ -301,7 +302,7 @@ async function takeLease(
   if (lease?.kind === 'unwritable' && whyNoLease(input.observation) === undefined) {
     if (operation.withoutLease === 'refused')
       throw new IchorError('unreachable', `\`${operation.command}\` needs the cluster's Lease, and ${lease.why}`, {
-        hint: 'Nothing was changed. `ichor doctor` looks for the cause.',
+        hint: `${NOTHING_CHANGED} \`ichor doctor\` looks for the cause.`,
       });
     request.onNote?.(noLeaseText(lease.why));
   }

@@ -5,9 +5,7 @@ import { revertIdOf } from '../step/revert-change.ts';
 import { onlyWaits, traitsOf } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
 import type { Ending } from './operation.ts';
-
-/** The sentences by which an error says that the run has spared something. */
-const NO_CHANGE = /Nothing was changed\.|This run changed nothing\.|Later nodes were not changed\./;
+import { LATER_NODES_UNCHANGED, NOTHING_CHANGED, RUN_CHANGED_NOTHING } from '../../../base/no-change.ts';
 
 /** False for a step that only waits, tests or takes a backup. */
 export function makesChange(step: Step): boolean {
@@ -23,7 +21,10 @@ export function changedClause(outcomes: readonly StepOutcome[]): readonly string
 
 /** Corrects a hint's claim that nothing was changed. `called` has the steps whose calls were accepted, or may have arrived. */
 export function withChangesNamed(ending: Ending, outcomes: readonly StepOutcome[], called: ReadonlySet<Step>): Ending {
-  if (ending.hint === undefined || !NO_CHANGE.test(ending.hint)) return ending;
+  const claim = [NOTHING_CHANGED, RUN_CHANGED_NOTHING, LATER_NODES_UNCHANGED].find((text) =>
+    ending.hint?.includes(text),
+  );
+  if (ending.hint === undefined || claim === undefined) return ending;
 
   const done = outcomes.flatMap(({ kind, step }) => (kind === 'done' ? step : []));
   const wiping = done.filter((step) => erases(step) && step.node !== undefined);
@@ -36,7 +37,7 @@ export function withChangesNamed(ending: Ending, outcomes: readonly StepOutcome[
 
   const did = wiping.length > 0 ? `erased data on ${subjectsText(wiping)}` : `changed ${subjectsText(changing)}`;
 
-  return { ...ending, hint: ending.hint.replace(NO_CHANGE, `This run has already ${did}.`) };
+  return { ...ending, hint: ending.hint.replace(claim, `This run has already ${did}.`) };
 }
 
 function erases(step: Step): boolean {

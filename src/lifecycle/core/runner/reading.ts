@@ -43,6 +43,7 @@ import { withBackupObstacle, withObstacles } from './obstacles.ts';
 import { VERSION_CONTROLLERS } from '../../../kubernetes/version-owners.ts';
 import { withWaitFindings } from './wait-findings.ts';
 import { wayBackFindings } from '../plan/way-back-findings.ts';
+import { NOTHING_CHANGED } from '../../../base/no-change.ts';
 
 export interface ReadOptions {
   readonly bundleGuard?: BundleGuard | undefined;
@@ -158,7 +159,7 @@ function machinesToAdmit(cluster: Cluster, operation: Operation, observation: Ob
   const renamed = observation.nodes.find((seen) => hostnameOf(seen) === node)?.node;
   if (renamed !== undefined)
     throw new IchorError('refused', `${node} is the machine that the file calls ${renamed}`, {
-      hint: `Nothing was changed. ${confirmText([`rename:${renamed}`], 'ichor apply')} renames it, and deletes its old Node. \`ichor remove ${shellWord(renamed)}\` removes it from the cluster.`,
+      hint: `${NOTHING_CHANGED} ${confirmText([`rename:${renamed}`], 'ichor apply')} renames it, and deletes its old Node. \`ichor remove ${shellWord(renamed)}\` removes it from the cluster.`,
     });
   const named = machineNamed(node, cluster, observation);
   if (named !== undefined) return [named, ...members].map((machine) => specOfUnlisted(machine, cluster));
@@ -178,14 +179,14 @@ function preflight({ at }: RunDeps, { node, withoutLease, command }: Operation, 
     const [named, reached] = [at?.get(node), nodeIn(observation, node)?.reached];
     if (named !== undefined && reached?.kind === 'secure' && reached.address !== named)
       throw new IchorError('refused', `the node ${node} answers at ${reached.address}, not at ${named}`, {
-        hint: `Nothing was changed. If you mean the machine at ${named}, set its address and MAC in the cluster file. Otherwise omit \`--at\`.`,
+        hint: `${NOTHING_CHANGED} If you mean the machine at ${named}, set its address and MAC in the cluster file. Otherwise omit \`--at\`.`,
       });
     identify(cluster, observation, admitted).binding(node);
   }
   const why = withoutLease === 'refused' ? whyNoLease(observation) : undefined;
   if (why !== undefined)
     throw new IchorError('unreachable', `\`${command}\` needs a cluster that accepts writes: ${why}`, {
-      hint: 'Nothing was changed. Bring the control planes back first. If most of them are gone for good, `ichor backup` saves what is left, and `ichor restore FILE` starts etcd from it.',
+      hint: `${NOTHING_CHANGED} Bring the control planes back first. If most of them are gone for good, \`ichor backup\` saves what is left, and \`ichor restore FILE\` starts etcd from it.`,
     });
 }
 

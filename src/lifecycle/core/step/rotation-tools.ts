@@ -4,6 +4,7 @@ import type { Random } from '../../../base/system.ts';
 import type { KubernetesConnector } from '../../../kubernetes/port.ts';
 import type { TalosConnector, TalosCredentials } from '../../../talos-api/port.ts';
 import type { SecretChange, SecretName } from '../../../talos/secrets-bundle.ts';
+import { NOTHING_CHANGED } from '../../../base/no-change.ts';
 
 export interface Rotation {
   readonly changes: readonly SecretChange[];
@@ -38,7 +39,7 @@ export interface Rotation {
 export function rotationOf({ rotation }: { readonly rotation?: Rotation | undefined }): Rotation {
   if (rotation !== undefined) return rotation;
   throw new IchorError('refused', 'a rotation needs the secrets bundle as a file, to store the new secrets', {
-    hint: 'Nothing was changed. Run it through `openCluster`, or with `ichor rotate`.',
+    hint: `${NOTHING_CHANGED} Run it through \`openCluster\`, or with \`ichor rotate\`.`,
   });
 }
 

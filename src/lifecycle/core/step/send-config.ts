@@ -9,6 +9,7 @@ import {
   type ActiveAndStoredConfigs,
 } from '../../../talos-api/resources/machine-config.ts';
 import type { OpenNode } from './change-node.ts';
+import { NOTHING_CHANGED } from '../../../base/no-change.ts';
 
 /** The returned config holds the cluster's keys, so it must never leave the calling action. */
 export async function readRunningConfig({ name, session, options }: OpenNode): Promise<string> {
@@ -102,7 +103,7 @@ export async function tryConfig({ name, session, options }: OpenNode, config: st
     if (!isTalosError(reason, 'invalid-argument')) throw reason;
     throw new IchorError('failed', `${name} refuses the config change: ${reason.message}`, {
       cause: reason,
-      hint: 'Nothing was changed. `ichor check` may show the cause.',
+      hint: `${NOTHING_CHANGED} \`ichor check\` may show the cause.`,
     });
   }
   await session.applyConfiguration({ config, mode: 'try', tryTimeoutMs: forMs }, options);

@@ -10,12 +10,15 @@ export interface WrongMachineMessage {
   readonly rule: 'foreign-node' | 'identity-mismatch';
   readonly message: string;
   readonly hint: string;
+  /** The address of a machine that has other secrets. */
+  readonly subject?: string;
 }
 
 export function wrongMachineMessage(node: string, { kind, address, why }: WrongMachine): WrongMachineMessage {
   return kind === 'foreign'
     ? {
         rule: 'foreign-node',
+        subject: address,
         message: `${node}: the machine at ${address} belongs to another cluster: ${why}`,
         hint: `Nothing is sent to this machine. Check the address. ${FOREIGN_CERTIFICATE}`,
       }

@@ -33,6 +33,7 @@ import {
 import type { NodeStep, Step, Texts } from '../../core/step/step.ts';
 import { detectDowngrade } from '../../core/step/traits.ts';
 import { optional } from '../../../base/record.ts';
+import { LATER_NODES_UNCHANGED } from '../../../base/no-change.ts';
 
 type ComponentStep = NodeStep<{
   part: ImageComponent;
@@ -180,7 +181,7 @@ function judgeNode({ node, facts }: NodeObservation, version: string): Judgement
 }
 
 function failedStartHint(node: string, component: string): string {
-  return `The log shows why ${component} does not start: \`ichor logs ${shellWord(node)} ${component}\`. Later nodes were not changed. Correct the file and run this again.`;
+  return `The log shows why ${component} does not start: \`ichor logs ${shellWord(node)} ${component}\`. ${LATER_NODES_UNCHANGED} Correct the file and run this again.`;
 }
 
 function admit(step: ComponentStep, observation: Observation): Admission {

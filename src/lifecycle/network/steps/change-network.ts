@@ -47,6 +47,7 @@ import { etcdOpenings } from '../etcd-openings.ts';
 import { notePathsBeforeFirewall } from '../firewall-test.ts';
 import { keepTriedConfig } from '../try-config.ts';
 import { FIREWALL } from '../../../talos/settings/rows/network.ts';
+import { LATER_NODES_UNCHANGED } from '../../../base/no-change.ts';
 
 type NetworkStep = NodeStep<ConfigChanges & RecoveryArguments & { mends?: true; hasUnknown?: true }>;
 
@@ -208,7 +209,7 @@ export function revertedFailure(name: string, subject = 'network'): Judgement & 
     code: 'failed',
     message: `${name} is back on its old ${subject}`,
     saysLastWait: true,
-    hint: `Correct the ${subject} of ${name} in the file, and run this again. Later nodes were not changed.`,
+    hint: `Correct the ${subject} of ${name} in the file, and run this again. ${LATER_NODES_UNCHANGED}`,
   };
 }
 

@@ -52,6 +52,7 @@ import { admit, nodeNameOf, tryNetwork, revertedFailure } from './change-network
 import { completesControlPlane } from '../../core/step/later-rounds.ts';
 import { isTalosError } from '../../../talos-api/errors.ts';
 import { bootText, type BootChanges } from '../shared-reboot.ts';
+import { LATER_NODES_UNCHANGED, NOTHING_CHANGED } from '../../../base/no-change.ts';
 
 type MoveStep = NodeStep<ConfigChanges & BootChanges & RecoveryArguments & { from: string; to: string }>;
 
@@ -205,7 +206,7 @@ function failedMove({ node: name, args: { to } }: MoveStep, { facts }: NodeObser
   if (to === '' || valueOf(facts.addresses)?.some((cidr) => isInside(to, cidr)) !== false) return failure;
   return {
     ...failure,
-    hint: `Check the network of ${name} in the file, and the route to ${to}. If that network exists only at another place, \`ichor plan\` says how to store it for the next boot instead. Later nodes were not changed.`,
+    hint: `Check the network of ${name} in the file, and the route to ${to}. If that network exists only at another place, \`ichor plan\` says how to store it for the next boot instead. ${LATER_NODES_UNCHANGED}`,
   };
 }
 
@@ -251,7 +252,7 @@ async function run(step: MoveStep, context: StepContext, node: OpenNode): Promis
     const lead = async (): Promise<ActionOutcome | undefined> => {
       const [taken] = await obstacles(step, context);
       if (taken !== undefined)
-        throw new IchorError('refused', taken.message, { hint: `Nothing was changed. ${taken.hint}` });
+        throw new IchorError('refused', taken.message, { hint: `${NOTHING_CHANGED} ${taken.hint}` });
       const clearing = await context.clearNode();
       if (clearing.kind === 'retry') return clearing;
       // If an earlier move was not followed by a reboot, the pods still use the address from before that move.

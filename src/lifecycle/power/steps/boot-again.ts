@@ -33,6 +33,7 @@ import {
   withInstallerRecorded,
   type EtcdArguments,
 } from '../../talos-upgrade/index.ts';
+import { NOTHING_CHANGED } from '../../../base/no-change.ts';
 
 /** The node's boot id at planning time, and the state that it must recover after the reboot. */
 export type BootArguments = {
@@ -180,7 +181,7 @@ export function captureBootState({ input }: Draft, { spec, seen }: Target): Boot
   const bootId = valueOf(seen.facts.bootId);
   if (bootId === undefined)
     throw new IchorError('failed', `${seen.node} does not report its boot id, which is needed to detect the reboot`, {
-      hint: 'Nothing was changed. Try again when the node has finished booting.',
+      hint: `${NOTHING_CHANGED} Try again when the node has finished booting.`,
     });
   const registered = valueOf(seen.facts.kubernetesNode) ?? undefined;
   const { cni, cordoned } = recoveryArguments(input.cluster, spec, seen);

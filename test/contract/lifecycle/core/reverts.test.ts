@@ -152,7 +152,7 @@ test('a repair goes in a step of its own, which the plan names and no failure ta
 
   const changes = plan.steps.filter(({ kind }) => kind === 'change-config');
   expect(changes.map(({ id }) => id)).toEqual(['change-config/w-1/repair', 'change-config/w-1']);
-  expect(plan.findings.map(({ message }) => message).join()).toContain('cannot be taken back, since it is a repair');
+  expect(plan.findings.map(({ message }) => message).join()).toContain('cannot be reverted, since it is a repair');
   expect([exit, revertedNodes(second)]).toEqual([expect.toBeOneOf([3, 5]), []]);
 });
 
@@ -168,8 +168,8 @@ test.each([
 });
 
 test.each([
-  ['v1.35.5', /^an upgrade of .* that breaks its node is taken back on that node$/],
-  ['v1.36.3', /cannot be taken back, since a new minor of Kubernetes/],
+  ['v1.35.5', /^Ichor rolls the upgrade back on a node that it breaks/],
+  ['v1.36.3', /cannot be reverted, since a new minor of Kubernetes/],
 ])('the plan says whether an upgrade of Kubernetes to %s can be taken back', async (version, message) => {
   const world = await edited(`${PAIR.replace('v1.35.4', version)}${KEY}`, {}, SAVED.pair);
 

@@ -74,9 +74,7 @@ test("after Talos' own fallback, nothing is rolled back, since that would boot t
 
 test('a rollback after which etcd would not start needs a consent that the run does not grant itself', async () => {
   const world = await upgrading(file(), file({ talos: 'v1.14.1', image: HANGS }));
-  expect(JSON.stringify((await world.plan()).plan.findings)).toContain(
-    'a new minor of etcd, so it cannot be taken back',
-  );
+  expect(JSON.stringify((await world.plan()).plan.findings)).toContain('a new minor of etcd, so it cannot be reverted');
 
   const { exit, message, hint } = await world.apply();
 

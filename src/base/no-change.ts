@@ -1,0 +1,8 @@
+/**
+ * The sentences by which an error says that a command has spared something. A guard knows only its own step, so a run that has changed
+ * something before replaces them (`lifecycle/core/runner/changes-made.ts`). Use these constants, and never spell the sentences out.
+ */
+
+export const NOTHING_CHANGED = 'Nothing was changed.';
+export const RUN_CHANGED_NOTHING = 'This run changed nothing.';
+export const LATER_NODES_UNCHANGED = 'Later nodes were not changed.';
