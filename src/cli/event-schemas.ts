@@ -43,9 +43,10 @@ export function runEvent(plan: z.ZodType): z.ZodType {
       'step-progress': {
         message: text,
         isNotice: z.literal(true).optional(),
+        isDetail: z.literal(true).optional(),
         manual: z.looseObject({ action: z.enum(['restart', 'stop']), wipe: z.array(text) }).optional(),
       },
-      'step-done': { evidence: text, tookMs: count },
+      'step-done': { evidence: text, tookMs: count, remark: text.optional() },
       'step-skipped': { evidence: text },
       'step-replanned': { why: text },
       'step-blocked': { by: text },

@@ -27,7 +27,7 @@ export const CONSENTS: Readonly<Record<string, readonly [allows: string, shortFo
     'NODE',
   ],
   'stop:NODE': [
-    'A shutdown of the only control plane, a shutdown while the Kubernetes API is down, or a boot from a medium that halts the node.',
+    'A shutdown of the only control plane, a shutdown while the Kubernetes API is down, or a boot from a USB drive or ISO that halts the node.',
     'NODE',
   ],
   'start:NODE': ['Powering the machine on during `apply`, although it may have been shut down on purpose.'],
@@ -56,10 +56,7 @@ export const CONSENTS: Readonly<Record<string, readonly [allows: string, shortFo
   'rename:NODE': ['A new name for a running node.', 'rename/NODE'],
   'orphan:NODE/pods': ['A rename although pods are pinned to the old name.'],
   'orphan:NODE/volumes': ['A rename although persistent volumes are bound to the old name.', 'volumes/NODE'],
-  'forget:NODE': [
-    'Continuing without a machine that does not answer. It must never boot from its old disk again.',
-    'NODE',
-  ],
+  'forget:NODE': ['Continuing without an unreachable machine. It must never boot from its old disk again.', 'NODE'],
   'forget:member/NAME': [
     'Removing a dead etcd member if a worker now has its name or, during a restore, if it is not in the cluster file. It must never boot from its old disk again.',
     'member/NAME',

@@ -14,9 +14,11 @@ const AGREE = fileURLToPath(new URL('agree.js', import.meta.url));
 
 /** Begins the output of each command. It goes past the command's own redirections, to descriptor 8. */
 const MARK = '\u001E';
+/** Follows the mark of a command that was asked to say everything. */
+const VERBOSE = '\u001F';
 
 const LAUNCHER = `#!/bin/sh
-{ printf '${MARK}' >&8; } 2>/dev/null
+{ case " $* " in *' --verbose '*) printf '${MARK}${VERBOSE}' ;; *) printf '${MARK}' ;; esac >&8; } 2>/dev/null
 [ "$1" = sim ] && set -- "$@" --latencies '${QUICK_MACHINES}'
 exec '${process.execPath}' '${PROGRAM}' "$@"
 `;
@@ -80,7 +82,7 @@ export interface ShellResult {
   readonly code: number | null;
   /** As a reader with real machines would see it: without the simulator's notice and the temporary folder. */
   readonly output: string;
-  /** The same, for each command of Ichor. */
+  /** The same, for each command of Ichor without `--verbose`. */
   readonly screens: readonly string[];
 }
 
@@ -91,16 +93,14 @@ export async function runInGuideShell(script: string): Promise<ShellResult> {
     if (!USES_PLAINTEXT.test(script) || script.includes('ichor secrets generate')) rmSync(sandbox.path('secrets.yaml'));
     const { code, output } = await bash(sandbox, FUNCTIONS + script);
     const tidy = output
-      .replace(new RegExp(`(?<=^|${MARK})Simulated machines \\(.*\\n`, 'gm'), '')
+      .replace(new RegExp(`(?<=^|${MARK}|${VERBOSE})Simulated machines \\(.*\\n`, 'gm'), '')
       .replaceAll(sandbox.path('world.json.state'), '~/.local/state/ichor')
       .replaceAll(sandbox.path('home'), '~')
       .replaceAll(sandbox.path('state'), '~/.local/state')
       .replaceAll(`${sandbox.folder}/`, '');
-    return {
-      code,
-      output: tidy.replaceAll(MARK, ''),
-      screens: tidy.split(MARK).map((text) => text.split(/^@@ \d+$/m)[0] ?? ''),
-    };
+    const screens = tidy.split(MARK).flatMap((text) => (text.startsWith(VERBOSE) ? [] : text.split(/^@@ \d+$/m, 1)));
+
+    return { code, output: tidy.replaceAll(MARK, '').replaceAll(VERBOSE, ''), screens };
   } finally {
     sandbox.remove();
   }

@@ -32,7 +32,9 @@ export async function whyUnparsed(line: string): Promise<string | undefined> {
     : 'getDefaultCommand' in named.target && named.target.getDefaultCommand();
   if (!command) return words.length === pathOf(named.name).length ? undefined : 'there is no such command';
 
-  return (await parserErrors(command, words.slice(pathOf(named.name).length))).trim() || undefined;
+  const why = (await parserErrors(command, words.slice(pathOf(named.name).length))).trim();
+  // The reader replaces a word in capitals.
+  return why === '' || /^Failed to parse "[A-Z]+"/.test(why) ? undefined : why;
 }
 
 /** What the real parser says about the words. The command itself does not run. */
@@ -44,8 +46,8 @@ export async function parserErrors(command: Command<IchorContext>, words: readon
   return written.stderr;
 }
 
-/** The words of a line up to its first redirection or pipe. */
+/** The words of a line up to its first redirection, pipe or comment. */
 export function wordsOf(line: string): readonly string[] {
-  const [command = ''] = line.split(/ (?:[<>|]|&&) /);
+  const [command = ''] = line.split(/ (?:[<>|#]|&&) /);
   return (command.match(/(?:'[^']*'|"[^"]*"|[^\s'"])+/g) ?? []).map((word) => word.replace(/^(['"])(.*)\1$/, '$2'));
 }

@@ -40,7 +40,8 @@ export function consentsPage(): string {
   return page(
     'Consents',
     `Ichor needs your consent for anything that loses data or availability. In a terminal it asks, and names the loss.
-The plan includes the work that the consents allow, and the last question also approves it. One question covers the install disks of a new cluster. Each used data disk has its own.
+The plan includes the work that the consents allow, and one question covers them all and approves it. Only a data disk or a volume that is erased has a question of its own.
+Without a terminal, the last hint has all the consents that are missing, except a \`skip:\`, which you have to add yourself.
 With \`--yes\`, in a script and with a saved plan, it takes consents only from \`--confirm\`. \`--yes\` approves the plan and gives no consent.`,
     fenced('sh', ['ichor apply --yes --confirm reboot:cp-1,erase:w-1/nvme0n1']),
     '`ichor plan` and a refusal print the consents that are missing, and `--dry-run` ends with the whole command, unless that would break a node. In JSON they are in `plan.consents`. A consent that names nothing in the cluster is a warning.',

@@ -13,6 +13,6 @@ export const certificatesCommand = buildCommand<CertificatesFlags, [], IchorCont
   docs: docsOf(
     BRIEFS.certificates,
     'It covers the CAs of the bundle, your own talosconfig and kubeconfig, and the certificates of the nodes. If several nodes have the same kind of certificate, the table shows the one that expires first; the JSON has all.',
-    'Exit code 0: none has expired. 3: one has expired or is revoked. 5: a node does not answer.',
+    'Exit code 0: none has expired. 3: one has expired or is revoked. 5: a node is unreachable.',
   ),
 });

@@ -16,7 +16,7 @@ const vip = buildCommand<OperationFlags, [], IchorContext>({
     'Fail the VIP over, and measure the downtime of the Kubernetes API',
     'The control plane that holds the VIP releases it, as before a reboot, and keeps running. Connections through the VIP break. After a power cut, a failover takes longer: up to a minute.',
     'The node gets its config back at the end, even after Ctrl-C. If this computer fails, Talos restores the config within three minutes. With kube-vip, the drill deletes its pod instead.',
-    'Exit code 0: another control plane answers. 1: invalid input. 2: --dry-run found work. 3: no node took over the VIP. 4: refused. 5: unreachable. 130: interrupted.',
+    'Exit code 0: another control plane serves the VIP. 1: invalid input. 2: --dry-run found work. 3: no node took over the VIP. 4: refused. 5: unreachable. 130: interrupted.',
   ),
 });
 

@@ -18,7 +18,7 @@ const status = buildCommand<EtcdFlags, [], IchorContext>({
   docs: docsOf(
     'Show the members of etcd: leader, database size and quota, lag',
     'LAG is the number of log entries that a member has not applied yet. The command needs neither quorum nor the Kubernetes API.',
-    'Exit code 0: all members are healthy. 3: a member does not answer, has no leader, or has raised an alarm. 5: no member answers.',
+    'Exit code 0: all members are healthy. 3: a member is unreachable, has no leader, or has raised an alarm. 5: no member is reachable.',
   ),
 });
 

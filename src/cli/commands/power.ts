@@ -52,7 +52,7 @@ const on = buildCommand<OperationFlags, [string], IchorContext>({
   parameters: { flags: operationFlags, aliases, positional },
   docs: docsOf(
     'Power a machine on',
-    'The command waits until a power device reports that the machine is on. With Wake-on-LAN or a manual start, it waits until Talos answers.',
+    'The command waits until a power device reports that the machine is on. With Wake-on-LAN or a manual start, it waits until Talos is reachable.',
   ),
 });
 
@@ -66,7 +66,7 @@ const off = buildCommand<OffFlags, [string], IchorContext>({
     aliases,
     positional,
   },
-  docs: docsOf('Cut the power of a machine', 'For a node that answers, `ichor shutdown` is gentler.', GUARDS),
+  docs: docsOf('Cut the power of a machine', 'For a reachable node, `ichor shutdown` is gentler.', GUARDS),
 });
 
 const cycle = buildCommand<CutFlags, [string], IchorContext>({
@@ -74,7 +74,7 @@ const cycle = buildCommand<CutFlags, [string], IchorContext>({
   parameters: { flags: cutFlags, aliases, positional },
   docs: docsOf(
     'Cut the power, wait, and power on again',
-    'The machine stays off for `power.offTime`. The command ends when Talos answers after the reboot.',
+    'The machine stays off for `power.offTime`. The command ends when Talos is reachable after the reboot.',
     GUARDS,
   ),
 });
@@ -111,7 +111,7 @@ const boot = buildCommand<BootFlags, [string], IchorContext>({
   },
   docs: docsOf(
     'Restart a machine with a one-time boot source',
-    'The command ends when Talos answers. Then, even after a failure, the boot override is cleared and the ISO is ejected.',
+    'The command ends when Talos is reachable. Then, even after a failure, the boot override is cleared and the ISO is ejected.',
     GUARDS,
   ),
 });

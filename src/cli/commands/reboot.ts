@@ -77,7 +77,7 @@ export const shutdownCommand = buildCommand<ShutdownFlags, [string?], IchorConte
   docs: docsOf(
     BRIEFS.shutdown,
     GATES,
-    'The node is drained first; --all only gives pods 30 seconds to release their network volumes. The command ends when the node no longer answers.',
+    'The node is drained first; --all only gives pods 30 seconds to release their network volumes. The command ends when the node is no longer reachable.',
     CODES,
   ),
 });

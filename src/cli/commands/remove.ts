@@ -30,7 +30,7 @@ export const removeCommand = buildCommand<RemoveFlags, [string], IchorContext>({
   },
   docs: docsOf(
     BRIEFS.remove,
-    'The node is drained, leaves etcd, is wiped and powers off. Then its Node is deleted. The wipe needs `--confirm erase:NODE`, and a node that does not answer needs `--confirm forget:NODE`. The node does not have to be in the file.',
+    'The node is drained, leaves etcd, is wiped and powers off. Then its Node is deleted. The wipe needs `--confirm erase:NODE`, and an unreachable node needs `--confirm forget:NODE`. The node does not have to be in the file.',
     'Exit code 0: done, or the node was already removed. 1: invalid input. 2: --dry-run found work. 3: failed on the node. 4: refused. 5: unreachable or timed out. 130: interrupted.',
   ),
 });

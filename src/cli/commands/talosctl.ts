@@ -46,7 +46,7 @@ export const kubectlCommand = buildCommand<ProgramFlags, string[], IchorContext>
   },
   docs: docsOf(
     BRIEFS.kubectl,
-    'It runs the kubectl on your PATH. If the endpoint is down, it uses a control plane that answers.',
+    'It runs the kubectl on your PATH. If the endpoint is down, it uses a reachable control plane.',
     CREDENTIALS,
     'Exit code: that of kubectl. 1: there is no kubectl.',
   ),

@@ -102,7 +102,7 @@ describe('progress of a run', () => {
     const lineOf = (message: string) =>
       new RunLog().lineOf(event(1000, { kind: 'step-progress', message }, 'w-1'), play([start]));
 
-    expect(lineOf('w-1: 1 pod has to go')).toBe('[       0 s] w-1: 1 pod has to go');
+    expect(lineOf('w-1: evicting 1 pod')).toBe('[       0 s] w-1: evicting 1 pod');
     expect(lineOf('accepted')).toBeUndefined();
   });
 

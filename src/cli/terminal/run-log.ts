@@ -14,7 +14,8 @@ const MAX_WAITS = 3;
 export class RunLog {
   readonly #isVerbose: boolean;
   readonly #said = new Map<string, string[]>();
-  readonly #waits = new Set<string>();
+  /** The waits that heartbeats have described, for each node or group of nodes. */
+  readonly #waits = new Map<string, string[]>();
 
   constructor(isVerbose = false) {
     this.#isVerbose = isVerbose;
@@ -22,10 +23,13 @@ export class RunLog {
 
   /** Returns undefined if the event is not logged. `progress` must already include the event. */
   lineOf(event: RunEvent, progress: Progress): string | undefined {
-    const text = this.#textOf(event, progress);
-    if (text === undefined || (!this.#isVerbose && this.#isRepeat(event, text))) return undefined;
+    const whole = this.#textOf(event, progress);
+    if (whole === undefined || (!this.#isVerbose && this.#isRepeat(event, whole))) return undefined;
 
     const name = event.node ?? CLUSTER_ROW;
+    const known =
+      event.kind === 'step-progress' ? this.#waits.get(name)?.find((wait) => whole.includes(` ${wait}`)) : undefined;
+    const text = known === undefined ? whole : whole.replace(known, 'waiting');
     const time = elapsedPrefix(progress, event.time);
     if (event.kind === 'step-done' && !this.#isVerbose) return `${time} ✓ ${name}  ${text}`;
 
@@ -42,10 +46,12 @@ export class RunLog {
     if (rows.length === 0) return undefined;
 
     const texts = rows.slice(0, MAX_WAITS).map(({ names, text }) => {
-      const wait = `${nodeNames(names)}: ${text}`;
-      const isKnown = this.#waits.has(wait) || names.some((name) => this.#hasSaid(name, text));
-      this.#waits.add(wait);
-      return isKnown ? `${nodeNames(names)}: still waiting` : wait;
+      const who = nodeNames(names);
+      const waits = this.#waits.get(who) ?? [];
+      if (waits.includes(text) || names.some((name) => this.#hasSaid(name, text))) return `${who}: still waiting`;
+
+      this.#waits.set(who, [...waits, text]);
+      return `${who}: ${text}`;
     });
     const more = rows.slice(MAX_WAITS).flatMap(({ names }) => names).length;
     if (more > 0) texts.push(`${more} more in progress`);

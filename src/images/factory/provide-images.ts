@@ -136,11 +136,17 @@ async function submitNew(
     revealedBy(image.schematic ?? {}).map((what) => `${nodes.join(', ')}: ${what}`),
   );
   if (isPublicFactory(factory.base) && lines.length > 0) await publish({ host, lines });
+
+  // A node's ISO and its installer are two images, and may have the same schematic.
+  const reported = new Set<string>();
   for (const group of unknown) {
     const { image, nodes } = group;
     const { id } = await factory.submit(image.schematic ?? {}, signal);
     checkId(group, id);
-    report(`${host} accepted the schematic of ${nodes.join(', ')}: ${id}`);
+
+    const line = `${host} accepted the schematic of ${nodes.join(', ')}: ${id}`;
+    if (!reported.has(line)) report(line);
+    reported.add(line);
   }
 }
 

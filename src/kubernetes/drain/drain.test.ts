@@ -93,7 +93,7 @@ describe('a drain', () => {
     expect(await on.drain()).toBe(2);
     expect(on.clock.now() - began).toBeGreaterThanOrEqual(25_000);
     expect(on.evictions).toEqual(['quick', 'slow']);
-    expect(on.told).toEqual(['w-1: 2 pods have to go', 'w-1: 1 pod has to go']);
+    expect(on.told).toEqual(['w-1: evicting 2 pods', 'w-1: evicting 1 pod']);
   });
 
   test('honours grace periods despite clock skew', async () => {
@@ -108,7 +108,7 @@ describe('a drain', () => {
 
     expect(await on.drain()).toBe(1);
     expect(on.evictions).toHaveLength(6);
-    expect(on.told).toContain(`w-1: 1 pod has to go; n/web: ${HELD.why}`);
+    expect(on.told).toContain(`w-1: evicting 1 pod; n/web: ${HELD.why}`);
   });
 
   test('gives up after ten minutes without progress', async () => {

@@ -86,7 +86,7 @@ function planApply(draft: Draft, node: NodeSpec, observed: NodeObservation): voi
     because:
       observed.reached.kind === 'maintenance'
         ? `${node.name} is in maintenance at ${observed.reached.address}`
-        : `no config was seen on ${node.name}: sent only if it answers in maintenance`,
+        : `no config was seen on ${node.name}: sent only if it comes back in maintenance mode`,
     // Talos writes its own partitions over the install disk.
     args: {
       ...(disk === undefined ? {} : { disk }),

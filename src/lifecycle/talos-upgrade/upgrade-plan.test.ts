@@ -108,7 +108,7 @@ describe('the plan', () => {
 
     expect(plan.steps.filter(({ kind }) => kind === 'upgrade')).toEqual([]);
     expect(plan.differences).toMatchObject([
-      { node: 'cp-1', why: 'it waits until cp-2 answers with its config' },
+      { node: 'cp-1', why: 'it waits until cp-2 is back' },
       { node: 'cp-3' },
       { node: 'w-1' },
     ]);

@@ -196,7 +196,7 @@ export const CLUSTER_KEYS: KeyEntries = {
   ],
   'keep.file': ['The SOPS file that holds the saved Secrets.', '`kept.sops.yaml`', 'secrets/kept.sops.yaml', 'none'],
   chartLogins: [
-    'Logins for Helm repositories and OCI registries, by host. The host includes the port if the URL has one.',
+    'Credentials for Helm repositories and OCI registries, by host. The host includes the port if the URL has one.',
     'none',
     '{ charts.lan: { username: me, password: { env: CHART_TOKEN } } }',
     'none',

@@ -9,7 +9,7 @@ export const CHANGES = {
   network: 'Applied on trial, one node at a time. A node that loses its connection rolls back by itself.',
   reboot: 'The node reboots, after you confirm it.',
   resize: 'The node is drained and its VM is stopped and started, after you confirm it.',
-  card: 'Applied on trial, one node at a time. Ichor undoes it if the node stops answering.',
+  card: 'Applied on trial, one node at a time. Ichor undoes it if the node becomes unreachable.',
   upgrade: 'Each node is drained, gets a new image and reboots.',
   kubernetes: 'The Kubernetes components are upgraded one node at a time. No node reboots.',
   manifests: 'The objects that Talos created are updated with `--confirm sync:manifests`.',

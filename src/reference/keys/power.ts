@@ -98,7 +98,7 @@ const KEYS: Entries = {
     amt: ['Intel AMT. It has never been tested on a real machine.', 'none', DEVICE],
     ...within('amt', { ...LOGIN, ...TLS }),
     offTime: ['How long the machine stays off in a power cycle.', '`10s`', '30s'],
-    bootTimeout: ['How long Talos may take to answer after a start.', '`20m`', '40m'],
+    bootTimeout: ['How long Talos may take to become reachable after a start.', '`20m`', '40m'],
     console: [
       "The address or command of the machine's console.",
       'the console of the BMC or PiKVM',

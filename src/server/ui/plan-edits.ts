@@ -6,7 +6,7 @@ import { listed } from '../../app/views/plan-sentences.ts';
 import { effectOf } from '../../app/views/plan-settings.ts';
 import { namesIn, type PlanViewInput } from '../../app/views/plan-view-input.ts';
 import { groupBy } from '../../base/node-names.ts';
-import { outcomeOf, sends, traitsOf, type Step } from '../../lifecycle/core/index.ts';
+import { outcomeOf, pendingDifferences, sends, traitsOf, type Step } from '../../lifecycle/core/index.ts';
 import { nodeIn, valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
 import { asWritten } from '../../observe/machine-config/as-written.ts';
 import { withContentShown, type ConfigDifference } from '../../observe/machine-config/diff.ts';
@@ -51,9 +51,10 @@ export class PlanEdits {
       const edits = [...this.#versions(seen), ...this.#image(seen.node, steps), ...this.#sent(seen.node, steps)];
       return { node: seen.node, why: undefined, edits };
     });
-    // A difference without effect is no news beside the steps that change its node.
+    // A difference without effect is no news on a node that changes, or waits for a change.
+    const changing = new Set([...this.#steps.keys(), ...pendingDifferences(plan).map(({ node }) => node)]);
     const left = plan.differences
-      .filter(({ node, isInert }) => isInert !== true || !this.#steps.has(node))
+      .filter(({ node, isInert }) => isInert !== true || !changing.has(node))
       .map(({ node, why, differences }) => {
         const drift = differences.some(isOfImage) ? this.#imageDrift(node) : undefined;
         const ofImage = drift === undefined ? [] : this.#imageEdits(node, drift);

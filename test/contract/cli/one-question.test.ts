@@ -31,9 +31,11 @@ test('a consent and the approval are one question, and a no leaves out only what
   tune('20');
   const allowed = await answering('apply', 0, 'yes');
   expect(allowed).toMatchObject({ asked: [ALLOW], titles: ['change 2 settings'] });
-  expect(allowed.screen).toMatch(/Each of cp-1, worker-1 reboots for machine\.env\.A\.\ncp-1 is the only voter/);
+  expect(allowed.screen).toMatch(
+    /Each of cp-1, worker-1 reboots for machine\.env\.A\.\ncp-1 is the only control plane/,
+  );
 
   expect((await answering('rebuild --node worker-1', 0, 'yes')).asked).toEqual([
-    'Erase this data and run the plan? [y/N]',
+    'Erase the listed data of worker-1 and run the plan? [y/N]',
   ]);
 }, 300_000);

@@ -43,7 +43,7 @@ test('a VM from a disk image with its address needs no upgrade for that other sc
   const world = await applied(file(`address: 10.0.4.111, ${STATIC}, ${VM}`));
 
   expect(world.events).toContainEqual(
-    expect.objectContaining({ step: 'reach-node/w-1', evidence: 'answers in maintenance at 10.0.4.111' }),
+    expect.objectContaining({ step: 'reach-node/w-1', evidence: 'reachable in maintenance mode at 10.0.4.111' }),
   );
   expect(worker(world)).toMatchObject({ boots: 1, addresses: ['10.0.4.111'] });
 });

@@ -396,6 +396,26 @@ test('a dead node is no pending change and no reinstall, but an edit beside it i
   expect(run.title).toMatch(/^Change 1 setting|rack/);
 });
 
+test('the plan names an extension that waits for a dead node, and no schematic', async () => {
+  const own = await simulatedFleet({ home: 3 });
+  onTestFinished(() => own.close());
+  own.simulation('home').power('node-2', 'off');
+  await own.clock.pass(120_000);
+  own.write(HOME, `${own.texts['home']}\nimage: { extensions: [iscsi-tools] }\n`);
+  const view = await served(`ui ${HOME}`, {}, own);
+
+  const plan = await view.json('clusters/home/plan');
+
+  expect(plan.headline).toBe('Waiting for node-2. The changes below are not applied yet.');
+  expect(plan.differences).toMatchObject([
+    {
+      why: 'it waits until node-2 is back',
+      settings: [{ place: 'image.extensions', change: 'added', to: 'iscsi-tools' }],
+    },
+  ]);
+  expect(JSON.stringify(plan)).not.toMatch(/[0-9a-f]{64}|send node-2|answer/);
+});
+
 test('the view marks newer versions from the last lookup, and says what the backups lack', async () => {
   const feeds = { 'factory.talos.dev': { asOf: '2099-01-02T00:00:00.000Z', releases: [{ version: 'v1.14.99' }] } };
   fleet.write('releases.json', JSON.stringify({ v: 1, feeds }));

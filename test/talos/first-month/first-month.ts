@@ -119,7 +119,7 @@ async function gateway(lab: Lab): Promise<void> {
 async function urls(lab: Lab): Promise<void> {
   const withoutName = await lab.ichor(APPLY);
 
-  expect(withoutName.text).toContain(`journal does not answer yet at https://${HOST}/`);
+  expect(withoutName.text).toContain(`journal is not reachable yet at https://${HOST}/`);
   expect(await shell(lab, 'ichor apply --yes --output text')).toContain(`Open journal: https://${HOST}/`);
   expect(await shell(lab, 'ichor status --verbose')).toContain(`https://${HOST}/`);
 }

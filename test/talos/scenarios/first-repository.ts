@@ -43,7 +43,7 @@ export const firstRepository: Scenario = {
       `! git -C git/first grep -q -e ${TOKEN} -e AGE-SECRET-KEY main`,
     );
     const ending = lab.isReal ? applied.text : await deployInPlaceOfFlux(lab, applied.text);
-    const url = (lab.isReal ? /^Open hello: (\S+)$/m : /^hello does not answer yet at (\S+): a simulated/m).exec(
+    const url = (lab.isReal ? /^Open hello: (\S+)$/m : /^hello is not reachable yet at (\S+): a simulated/m).exec(
       ending,
     )?.[1];
     expect(url, ending.slice(-1_000)).toBe(`http://${addressOf('cp-1')}:30080/`);
@@ -130,7 +130,7 @@ export async function informWitness(lab: Lab): Promise<void> {
 
 /** The simulated Flux reads nothing from Git, and the run says so. Returns the ending of the next run. */
 async function deployInPlaceOfFlux(lab: Lab, ending: string): Promise<string> {
-  expect(ending).toContain('hello does not answer yet: a simulated cluster deploys nothing from Git');
+  expect(ending).toContain('hello is not reachable yet: a simulated cluster deploys nothing from Git');
   const paths = {
     namespace: '/api/v1/namespaces/hello',
     deployment: '/apis/apps/v1/namespaces/hello/deployments/hello',

@@ -202,7 +202,7 @@ function runsText(args: InstallStep['args'], { installed }: AddonState): string 
   if (addon !== 'gitops') return runs;
   const state = installed?.isSyncSimulated ? 'only simulated' : 'healthy';
   const sync = installed?.unsynced === undefined ? `, and its ${isUpdate ? '' : 'first '}sync is ${state}` : '';
-  return [runs + sync, nextText(args)].filter(Boolean).join('. ');
+  return runs + sync;
 }
 
 /** CNIs whose agents Ichor recognises by name, even if an operator creates them. */

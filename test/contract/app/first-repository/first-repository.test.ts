@@ -282,7 +282,7 @@ test('a person gets Cilium with an address pool, is asked again after a mistake,
   expect(read('secrets.sops.yaml').match(/age1\w+/g)).toEqual([await recipientOf(key)]);
   await ichor('check --strict');
   const run = await ichor('apply --yes');
-  expect(run).toMatch(/install Cilium[^]*install Flux[^]*hello does not answer yet/);
+  expect(run).toMatch(/install Cilium[^]*install Flux[^]*hello is not reachable yet/);
   expect(run).not.toMatch(/warning|update Cilium/);
   await ichor('plan');
 }, 300_000);

@@ -276,7 +276,7 @@ test.each(['zfs', 'mbr', 'windows'] as const)(
     await ichor('add used --discover --yes --disk /dev/sdb');
 
     const plan = await ichor('plan', 2);
-    expect(plan).toContain('no known content; it will be overwritten');
+    expect(plan).toContain('(looks empty)');
     expect(plan).not.toContain('--confirm');
   },
 );

@@ -48,8 +48,8 @@ test('machines are made, one at its fixed address from the first moment, the oth
       event.kind === 'step-done' && event.step?.startsWith('reach-node/') ? event.evidence : [],
     ),
   ).toEqual([
-    'answers in maintenance at 10.0.4.101',
-    expect.stringMatching(/^answers in maintenance at 10\.0\.4\.2\d\d$/),
+    'reachable in maintenance mode at 10.0.4.101',
+    expect.stringMatching(/^reachable in maintenance mode at 10\.0\.4\.2\d\d$/),
   ]);
   expect(worker['ipconfig0']).toBeUndefined();
   expect(world.simulation.inspect().map(({ name, nodeReady }) => [name, nodeReady])).toEqual([
