@@ -77,7 +77,10 @@ export function withDeferredWarnings(
     flags.verbose ||
     flags.output !== 'text' ||
     (appliesFile && RULES.get(rule)?.consequence === 'no-effect');
-  return { fileWarnings: { isPrinted, followPlan: flags.output === 'text', found: [], waiting: [] }, ...context };
+  return {
+    fileWarnings: { isPrinted, followPlan: flags.output === 'text', found: [], waiting: [], others: [] },
+    ...context,
+  };
 }
 
 function reportFindings(context: IchorContext, findings: readonly Finding[], isBroken: boolean): void {

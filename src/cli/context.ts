@@ -22,6 +22,8 @@ export interface FileWarnings {
   readonly found: Finding[];
   /** Those that are still to be printed. */
   readonly waiting: Finding[];
+  /** Warnings that are no findings and are still to be printed, such as one about an unencrypted bundle. */
+  readonly others: string[];
 }
 
 export interface IchorContext extends CommandContext, Host {

@@ -274,7 +274,7 @@ async function openSealed(path: string, identities: Identities): Promise<OpenedS
   const content = readBytes(path);
   if (isAgeFile(content))
     throw new IchorError('invalid-input', `${path} is encrypted with age as a whole, and is not a SOPS file`, {
-      hint: `${NOTHING_CHANGED} \`ichor secrets decrypt\` opens it, and \`ichor secrets rotate\` encrypts it for other keys.`,
+      hint: `${NOTHING_CHANGED} \`ichor secrets decrypt FILE\` opens it, and \`ichor secrets rotate FILE\` encrypts it for other keys.`,
     });
 
   const text = textOf(content) ?? '';

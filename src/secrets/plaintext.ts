@@ -80,7 +80,7 @@ function encryptHint(path: string, text: string, offset: number): string {
     return `Run git rm --cached ${shellWord(path)} if the file is a stray copy. Otherwise encrypt it: ichor secrets encrypt ${shellWord(path)}`;
   if (isWrittenByHand(text, offset)) return handEditHint(path);
   if (path.endsWith('.json') || /^---/m.test(text.slice(text.search(/^\w/m))))
-    return 'Move the secret into a YAML file of its own, and encrypt that with `ichor secrets encrypt`.';
+    return 'Move the secret into a YAML file of its own, and encrypt that with `ichor secrets encrypt FILE`.';
   return `Encrypt the file: ichor secrets encrypt ${shellWord(path)}`;
 }
 

@@ -62,7 +62,7 @@ export const TALOS_ERROR_CODES = {
     hint: 'The node does not support this call in its Talos version, role or state.',
   },
   'precondition-failed': { ichor: 'failed', hint: "The node's current state does not allow this call." },
-  failed: { ichor: 'failed', hint: "Look at the node's log (`ichor logs`)." },
+  failed: { ichor: 'failed', hint: "Look at the node's log (`ichor logs NODE SERVICE`)." },
 } as const satisfies Record<string, TalosErrorMeaning>;
 
 export type TalosErrorCode = keyof typeof TALOS_ERROR_CODES;

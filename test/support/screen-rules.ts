@@ -95,7 +95,8 @@ function repeatsIn(statements: readonly Statement[]): readonly string[] {
   const seen = new Map<string, Statement[]>();
 
   return statements.flatMap((statement) => {
-    const runs = wordRuns(statement.text);
+    // Each task for the user is a new one, whatever its words.
+    const runs = statement.text.includes('by hand: ') ? [] : wordRuns(statement.text);
     const earlier = runs
       .flatMap((run) => seen.get(run) ?? [])
       .find((other) => isWithin(statement, other) || isWithin(other, statement));

@@ -179,6 +179,7 @@ function clusterSecretSources(host: Host, cluster: Cluster) {
 
 function report(host: Host, loaded: LoadedBundle): SecretsBundle {
   host.redactor.add(secretValuesOf(loaded.bundle));
-  for (const warning of loaded.warnings) host.say(`warning: ${warning}`);
+  const { warn = (text) => host.say(`warning: ${text}`) } = host;
+  for (const warning of loaded.warnings) warn(warning);
   return loaded.bundle;
 }

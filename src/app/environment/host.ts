@@ -12,6 +12,8 @@ export interface Host {
   readonly signal: AbortSignal;
   /** Receives warnings and progress messages for the user. */
   say(text: string): void;
+  /** Takes a warning about the user's files that can wait for the notes of a plan. Without it, `say` gets the warning. */
+  readonly warn?: (text: string) => void;
   /** Learns every secret that is read. All output passes through it. */
   readonly redactor: Redactor;
   /** Collects the cluster files that are read, so that printed commands can name theirs. */

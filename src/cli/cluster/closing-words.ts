@@ -14,12 +14,14 @@ import {
   type RunResult,
 } from '../../lifecycle/core/index.ts';
 import type { ShownPlan } from './show-plan.ts';
+import type { Said } from '../terminal/said.ts';
 
 type Words = Pick<RunResult, 'message'> & { readonly hint: string | undefined };
 
 export interface Screen {
   /** The last plan that was printed. */
   readonly shown: ShownPlan | undefined;
+  readonly said: Said;
   /** Nobody can be asked, and `--yes` was not given. */
   readonly lacksApproval: boolean;
 }
@@ -28,7 +30,9 @@ export function withClosingWords(result: RunResult, screen: Screen): RunResult {
   const { hint: _, ...rest } = result;
   const { message, hint } = forFailedSteps(result) ?? forPlan(result, screen) ?? result;
 
-  return { ...rest, message, ...optional('hint', hint) };
+  const news = screen.said.news(hint ?? '');
+
+  return { ...rest, message, ...optional('hint', news === '' ? undefined : news) };
 }
 
 /** A failure has had its line when it happened. The hints come here, where the user looks for what to do next. */

@@ -27,6 +27,6 @@ function isStatedBy({ rule, subject, message, node = '' }: Finding, cause: Cause
   return (
     subject === cause.rule ||
     cause.evidence.includes(message) ||
-    (rule === 'node-unreachable' && cause.nodes.includes(node))
+    ((rule === 'node-unreachable' || rule === cause.rule) && cause.nodes.includes(node))
   );
 }

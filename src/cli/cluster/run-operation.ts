@@ -34,10 +34,11 @@ import {
   countUnprintedWarnings,
   createPlanPrinter,
   printPreview,
-  printWaitingWarnings,
+  withWarningsAsNotes,
   type ShownPlan,
 } from './show-plan.ts';
 import { ConsentQuestions } from './consent-questions.ts';
+import { Said } from '../terminal/said.ts';
 
 export { operations } from '../../lifecycle/subjects.ts';
 
@@ -74,10 +75,14 @@ export async function runOperation(
   };
   const planContext = { cluster, goal: operation.goal };
   if (flags.dryRun)
-    return printDryRun(context, flags, { ...planContext, ...(await preview(context, target, operation)) }, options);
+    return withWarningsAsNotes(context, async (host) =>
+      printDryRun(context, flags, { ...planContext, ...(await preview(host, target, operation)) }, options),
+    );
+
+  const said = new Said();
   const { printResult } = options;
   const output = printResult === undefined ? flags.output : 'text';
-  const view = createRunView(context, target.environment.clock, { ...flags, cluster, output });
+  const view = createRunView(context, target.environment.clock, { ...flags, cluster, output, said });
   const doctor = flags.output === 'text' ? new RunDoctor(context, target, view.say) : undefined;
   let drill: NodeDrill | undefined;
   const sink: ClusterTarget['sink'] = (event) => {
@@ -87,13 +92,15 @@ export async function runOperation(
   };
   let shown: ShownPlan | undefined;
   const onShown = (plan: ShownPlan): void => void (shown = plan);
-  const request = { ...createPrompts(context, flags, view, { ...options, planContext, onShown }), ...options.request };
-  const result = await operate({ ...context, say: view.say }, { ...target, sink }, operation, request).finally(
-    async () => {
+  const request = {
+    ...createPrompts(context, flags, view, { ...options, planContext, onShown, said }),
+    ...options.request,
+  };
+  const result = await withWarningsAsNotes(context, (host) =>
+    operate({ ...host, say: view.say }, { ...target, sink }, operation, request).finally(async () => {
       await doctor?.stop();
       view.close();
-      printWaitingWarnings(context);
-    },
+    }),
   );
   if (result.exit === 3 || result.exit === 5) await doctor?.reportCauses(context.signal);
   const isIdle = result.plan?.steps.length === 0 && result.outcomes.length === 0 && !isStopped(result.plan);
@@ -108,6 +115,7 @@ export async function runOperation(
       renderEnding(
         withClosingWords(result, {
           shown,
+          said,
           lacksApproval: request.approve !== undefined && request.askConsent === undefined,
         }),
         {
@@ -134,10 +142,11 @@ function createPrompts(
   view: RunView,
   options: RunOperationOptions & {
     readonly planContext: Pick<ShownPlan, 'cluster' | 'goal'>;
+    readonly said: Said;
     readonly onShown: (shown: ShownPlan) => void;
   },
 ): OperateRequest {
-  const show = createPlanPrinter(context, flags);
+  const show = createPlanPrinter(context, flags, options.said);
   const { withoutTerminal = 'Add --yes, or preview the plan with --dry-run.' } = options;
   const withViewPaused = async (question: () => Promise<boolean>): Promise<boolean> => {
     const release = view.hold();

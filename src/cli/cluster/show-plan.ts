@@ -11,6 +11,7 @@ import { columnsOf, printProse, say, stderrColours, stdoutColours } from '../out
 import { groupFindings } from '../terminal/findings.ts';
 import type { PlanScreen } from '../terminal/plan-screen.ts';
 import { renderNotes, renderPlan } from '../terminal/plan.ts';
+import type { Said } from '../terminal/said.ts';
 
 export type ShownPlan = Omit<PlanScreen, 'colours' | 'columns' | 'confirmed' | 'isVerbose'>;
 
@@ -42,7 +43,11 @@ export function printPreview(
 }
 
 /** Returns a function that prints the plans of a run. It prints no plan twice in a row, and no note twice. */
-export function createPlanPrinter(context: IchorContext, flags: PlanViewFlags): (shown: ShownPlan) => void {
+export function createPlanPrinter(
+  context: IchorContext,
+  flags: PlanViewFlags,
+  said?: Said,
+): (shown: ShownPlan) => void {
   let last: string | undefined;
   const noted: Finding[] = [];
 
@@ -55,6 +60,7 @@ export function createPlanPrinter(context: IchorContext, flags: PlanViewFlags): 
       (one) => one.stops !== undefined || !noted.some((other) => isSame(one, other) && one.node === other.node),
     );
     noted.push(...notes);
+    for (const { message, hint = '', node } of notes) said?.add(`${message}. ${hint}`, node);
 
     // The notes say why none of these steps will run.
     const isRefused = shown.plan.steps.length > 0 && refusalOf(shown.plan) !== undefined;
@@ -64,10 +70,20 @@ export function createPlanPrinter(context: IchorContext, flags: PlanViewFlags): 
   };
 }
 
-/** Prints the file's warnings that have waited for a plan, if none came. */
-export function printWaitingWarnings(context: IchorContext): void {
-  const text = notesText(context, context.fileWarnings?.waiting.splice(0) ?? []);
-  if (text !== undefined) say(context, text);
+/** Runs the part of a command that leads to a plan. Warnings wait for the plan's notes, and are printed at the end if no plan came. */
+export async function withWarningsAsNotes<T>(
+  context: IchorContext,
+  work: (context: IchorContext) => Promise<T>,
+): Promise<T> {
+  const { fileWarnings } = context;
+  if (fileWarnings?.followPlan !== true) return work(context);
+
+  try {
+    return await work({ ...context, warn: (text) => void fileWarnings.others.push(text) });
+  } finally {
+    const text = notesText(context, fileWarnings.waiting.splice(0));
+    if (text !== undefined) say(context, text);
+  }
 }
 
 /** Renders the plan with the stream's width and colours. */
@@ -84,8 +100,11 @@ function planText(context: IchorContext, stream: OutputStream, flags: PlanViewFl
   });
 }
 
-function notesText(context: IchorContext, notes: readonly Finding[]): string | undefined {
-  return renderNotes(context.redactor.redactJson(notes), {
+/** Also takes the warnings that are no findings. */
+function notesText(context: IchorContext, findings: readonly Finding[]): string | undefined {
+  const warnings = [...new Set(context.fileWarnings?.others.splice(0))];
+
+  return renderNotes(context.redactor.redactJson({ findings, warnings }), {
     colours: stderrColours(context),
     columns: columnsOf(context.process.stderr),
   });

@@ -12,7 +12,7 @@ import { withDeferredWarnings, exitOnErrors, requireClusterAndWarn } from '../cl
 import { firstCauseLines } from '../cluster/first-cause.ts';
 import { concurrentRunLines } from '../cluster/other-run.ts';
 import { renderAllConsents } from '../terminal/plan.ts';
-import { printPreview, printWaitingWarnings } from '../cluster/show-plan.ts';
+import { printPreview, withWarningsAsNotes } from '../cluster/show-plan.ts';
 import type { IchorContext } from '../context.ts';
 import { Exit } from '../failure.ts';
 import { stdoutColours, print, printJson, say, stderrColours, writeJsonFile } from '../output.ts';
@@ -28,6 +28,11 @@ import { reworded, wordingsOf } from '../../app/views/short-settings.ts';
 
 export async function runPlan(this: IchorContext, flags: PlanFlags): Promise<void> {
   const context = withDeferredWarnings(this, flags, { appliesFile: true });
+
+  return withWarningsAsNotes(context, (host) => makePlan(host, flags));
+}
+
+async function makePlan(context: IchorContext, flags: PlanFlags): Promise<void> {
   if (flags.offline) return (await import('./plan-offline.run.ts')).runPlanOffline(context, flags);
   if ((flags.observation ?? flags.since ?? flags.until) !== undefined)
     throw new IchorError('invalid-input', '--observation, --since and --until require --offline', {
@@ -67,7 +72,6 @@ export async function runPlan(this: IchorContext, flags: PlanFlags): Promise<voi
     const secrets = isThrowaway ? 'throwaway' : 'bundle';
     printPlan(context, flags, { cluster, selected, observation, plan, secrets, remarks });
   } finally {
-    printWaitingWarnings(context);
     await lifecycle.close();
   }
 }

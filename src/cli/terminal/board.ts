@@ -25,8 +25,7 @@ export function renderBoard(progress: Progress, view: View): readonly string[] {
   if (progress.beganAt === undefined) return [];
   const room = Math.max(1, view.rows - 2);
   const footer = view.colours.dim(renderTally(progress, view.now).slice(0, view.columns - 1));
-  // The reason of a failure is printed above the board.
-  const rows = boardRows(progress, view.now).map((row) => (row.state === 'failed' ? { ...row, text: 'failed' } : row));
+  const rows = boardRows(progress, view.now).map((row) => ({ ...row, text: rowText(row, progress) }));
   const each = layOut(rows, view).flat();
   if (each.length <= room) return [...each, footer];
   const ranked = mergeSimilarRows(rows).toSorted((left, right) => RANKS[left.state] - RANKS[right.state]);
@@ -37,6 +36,13 @@ export function renderBoard(progress: Progress, view: View): readonly string[] {
   const hidden = ranked.slice(count).flatMap(({ names }) => names).length;
   const shown = blocks.slice(0, count).flat();
   return [...[...shown, ...(hidden === 0 ? [] : [view.colours.dim(`… and ${hidden} more`)])].slice(0, room), footer];
+}
+
+/** The reason of a failure is printed above the board, and a wait has ended with its run. */
+function rowText({ state, text }: BoardRow, { isOver }: Progress): string {
+  if (state === 'failed') return 'failed';
+
+  return state === 'working' && isOver ? 'stopped' : text;
 }
 
 /** `9/18 steps, 2 min 05 s of about 10 minutes` */

@@ -58,12 +58,21 @@ export function renderWarningCount({
 
 /** The notes that follow a plan, as one list with the worst first. Undefined if there are none. */
 export function renderNotes(
-  findings: readonly Finding[],
-  screen: Pick<PlanScreen, 'colours' | 'columns'>,
+  { findings, warnings }: { readonly findings: readonly Finding[]; readonly warnings: readonly string[] },
+  { colours, columns }: Pick<PlanScreen, 'colours' | 'columns'>,
 ): string | undefined {
-  if (findings.length === 0) return undefined;
+  const sorted = worstFirst(findings);
+  const notices = sorted.filter(({ severity, stops }) => severity === 'notice' && stops === undefined);
+  const items = [
+    ...renderNoteList(
+      sorted.filter((one) => !notices.includes(one)),
+      colours,
+    ),
+    ...warnings.map((text) => `  - ${colours.yellow('warning')}: ${text}`),
+    ...renderNoteList(notices, colours),
+  ];
 
-  return wrapText(['Notes', ...renderNoteList(worstFirst(findings), screen.colours)].join('\n'), screen.columns);
+  return items.length === 0 ? undefined : wrapText(['Notes', ...items].join('\n'), columns);
 }
 
 /** One flag with all that the plan lacks. Undefined if a single row of the plan has that flag already. */

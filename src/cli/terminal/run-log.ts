@@ -4,32 +4,33 @@ import { describeEvent, isWorthShowing } from '../../app/views/run-events.ts';
 import { mergeSimilarRows, boardRows } from '../../app/views/run-rows.ts';
 import { renderDuration } from '../../base/duration.ts';
 import { nodeNames } from '../../base/node-names.ts';
-import type { RunEvent } from '../../lifecycle/core/index.ts';
+import { shownActions, type RunEvent } from '../../lifecycle/core/index.ts';
+import { Said } from './said.ts';
 
 export const HEARTBEAT_MS = 60_000;
 /** The maximum number of ongoing waits that a heartbeat line lists. The longest come first. */
 const MAX_WAITS = 3;
 
-/** The lines of one run. It remembers what it has said about each node, and does not say that again. */
+/** The lines of one run. Unless it is verbose, it says nothing about a node that the screen has said already. */
 export class RunLog {
   readonly #isVerbose: boolean;
-  readonly #said = new Map<string, string[]>();
+  readonly #said: Said;
   /** The waits that heartbeats have described, for each node or group of nodes. */
   readonly #waits = new Map<string, string[]>();
+  /** The results that were printed, each with the name of its node. */
+  readonly #results = new Set<string>();
 
-  constructor(isVerbose = false) {
+  constructor(isVerbose = false, said = new Said()) {
     this.#isVerbose = isVerbose;
+    this.#said = said;
   }
 
   /** Returns undefined if the event is not logged. `progress` must already include the event. */
   lineOf(event: RunEvent, progress: Progress): string | undefined {
-    const whole = this.#textOf(event, progress);
-    if (whole === undefined || (!this.#isVerbose && this.#isRepeat(event, whole))) return undefined;
+    const text = this.#isVerbose ? describeEvent(event, progress, true) : this.#newsOf(event, progress);
+    if (text === undefined || text === '') return undefined;
 
     const name = event.node ?? CLUSTER_ROW;
-    const known =
-      event.kind === 'step-progress' ? this.#waits.get(name)?.find((wait) => whole.includes(` ${wait}`)) : undefined;
-    const text = known === undefined ? whole : whole.replace(known, 'waiting');
     const time = elapsedPrefix(progress, event.time);
     if (event.kind === 'step-done' && !this.#isVerbose) return `${time} ✓ ${name}  ${text}`;
 
@@ -48,10 +49,10 @@ export class RunLog {
     const texts = rows.slice(0, MAX_WAITS).map(({ names, text }) => {
       const who = nodeNames(names);
       const waits = this.#waits.get(who) ?? [];
-      if (waits.includes(text) || names.some((name) => this.#hasSaid(name, text))) return `${who}: still waiting`;
+      if (waits.includes(text) || names.some((name) => this.#said.has(text, name))) return `${who}: still waiting`;
 
       this.#waits.set(who, [...waits, text]);
-      return `${who}: ${text}`;
+      return `${who}: ${this.#tell(text, names.length === 1 && who !== CLUSTER_ROW ? who : undefined) || 'still waiting'}`;
     });
     const more = rows.slice(MAX_WAITS).flatMap(({ names }) => names).length;
     if (more > 0) texts.push(`${more} more in progress`);
@@ -61,27 +62,38 @@ export class RunLog {
     return `${elapsedPrefix(progress, now)} ${tally}${texts.join('; ')}`;
   }
 
-  #textOf(event: RunEvent, progress: Progress): string | undefined {
-    if (this.#isVerbose) return describeEvent(event, progress, true);
+  #newsOf(event: RunEvent, progress: Progress): string | undefined {
+    const { node } = event;
     // The run's ending gives the hint of a failure.
-    if (event.kind === 'step-failed') return `FAILED: ${withoutPrefix(event.message, event.node)}`;
+    if (event.kind === 'step-failed')
+      return `FAILED: ${this.#tell(withoutPrefix(event.message, node), node) || 'see above'}`;
 
-    return isWorthShowing(event) ? describeEvent(event, progress, false) : undefined;
+    const text = isWorthShowing(event) ? describeEvent(event, progress, false) : undefined;
+    if (text === undefined) return undefined;
+    if (event.kind === 'step-done') return this.#resultOf(event, text, progress);
+    // Each task for the user is a new one, whatever its words.
+    if (event.kind !== 'step-progress' || event.manual !== undefined) return text;
+
+    const wait = this.#waits.get(node ?? CLUSTER_ROW)?.find((one) => text.includes(` ${one}`));
+    return this.#tell(wait === undefined ? text : text.replace(wait, 'waiting'), node);
   }
 
-  /** Each step that ends gets its line, unless its own notice has just said the same. So does each task for the user. */
-  #isRepeat(event: RunEvent, text: string): boolean {
-    if (event.kind === 'step-done') return this.#hasSaid(event.step ?? '', text);
-    if (event.kind !== 'step-progress' || event.manual !== undefined) return false;
+  #tell(text: string, node: string | undefined): string {
+    const news = this.#said.news(text, node);
+    this.#said.add(text, node);
 
-    const name = event.node ?? CLUSTER_ROW;
-    const isRepeat = this.#said.get(name)?.includes(text) === true;
-    for (const key of [name, event.step ?? '']) this.#said.set(key, [...(this.#said.get(key) ?? []), text]);
-    return isRepeat;
+    return news;
   }
 
-  #hasSaid(key: string, text: string): boolean {
-    return this.#said.get(key)?.some((line) => line.includes(text)) === true;
+  /** Every step that ends gets its line. If a notice or an earlier step has had its result, the line names the step instead. */
+  #resultOf({ node, step: id = '' }: RunEvent, result: string, { steps }: Progress): string {
+    const key = `${node}: ${result}`;
+    const isKnown = this.#results.has(key) || this.#said.news(result, node) === '';
+    this.#results.add(key);
+
+    const step = steps.get(id)?.step;
+    const actions = step === undefined ? [] : shownActions(step);
+    return isKnown && actions.length > 0 ? `${actions.join(', ')}: as above` : result;
   }
 }
 

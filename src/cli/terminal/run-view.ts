@@ -7,6 +7,7 @@ import type { OutputFormat } from '../flags.ts';
 import { say, stderrColours, printJsonLines, redrawLines } from '../output.ts';
 import { renderBoard } from './board.ts';
 import { HEARTBEAT_MS, staysAboveBoard, RunLog } from './run-log.ts';
+import { Said } from './said.ts';
 
 export interface RunView {
   readonly sink: EventSink;
@@ -24,17 +25,19 @@ export interface RunViewOptions {
   /** Prints a line for every event, even on a terminal. */
   readonly verbose?: boolean | undefined;
   readonly cluster?: Progress['cluster'];
+  /** What the command has printed before the run. The run adds its own lines. */
+  readonly said?: Said;
 }
 
 export function createRunView(
   context: IchorContext,
   clock: Clock,
-  { output, verbose, cluster }: RunViewOptions,
+  { output, verbose, cluster, said = new Said() }: RunViewOptions,
 ): RunView {
   let progress: Progress = { ...EMPTY_PROGRESS, cluster };
   let isOpen = true;
   let bufferedEvents: RunEvent[] | undefined;
-  const renderer = createRunRenderer(context, { clock, now: () => progress }, { output, verbose });
+  const renderer = createRunRenderer(context, { clock, said, now: () => progress }, { output, verbose });
   const show = (event: RunEvent): void => {
     if (!isOpen) return;
     if (output !== 'json') progress = advance(progress, event);
@@ -63,6 +66,7 @@ export function createRunView(
 
 interface Run {
   readonly clock: Clock;
+  readonly said: Said;
   readonly now: () => Progress;
 }
 
@@ -102,8 +106,8 @@ function createJsonView(context: IchorContext): RunRenderer {
   };
 }
 
-function createPlainView(context: IchorContext, { now, clock }: Run, isVerbose: boolean): RunRenderer {
-  const log = new RunLog(isVerbose);
+function createPlainView(context: IchorContext, { now, clock, said }: Run, isVerbose: boolean): RunRenderer {
+  const log = new RunLog(isVerbose, said);
   let cancel: (() => void) | undefined;
   let isPaused = false;
   const beat = (): void => {
@@ -122,10 +126,10 @@ function createPlainView(context: IchorContext, { now, clock }: Run, isVerbose: 
   };
 }
 
-function createLiveView(context: IchorContext, { now, clock }: Run): RunRenderer {
+function createLiveView(context: IchorContext, { now, clock, said }: Run): RunRenderer {
   const { stderr } = context.process;
   const colours = stderrColours(context);
-  const log = new RunLog();
+  const log = new RunLog(false, said);
   let drawn = 0;
   let isPaused = false;
   let isOpen = true;

@@ -105,7 +105,7 @@ function planVolumeChange(now: PresentVolume, want: WantedVolume, node: VolumeOw
   const target = want.maxSizeBytes;
   if (!want.grow || now.sizeBytes === undefined || (target !== undefined && target <= now.sizeBytes)) return undefined;
   if (now.freeBehindBytes === undefined && isClearlyAbove(want.minSizeBytes ?? 0n, now.sizeBytes)) {
-    const text = `${now.id} is below its minimum size, and grows at the next boot if there is free space directly after it. If it does not, \`ichor wipe\` recreates it`;
+    const text = `${now.id} is below its minimum size, and grows at the next boot if there is free space directly after it. If it does not, \`ichor wipe NODE VOLUME\` recreates it`;
     return { kind: 'grow', id: now.id, text };
   }
   const free = now.freeBehindBytes ?? 0n;

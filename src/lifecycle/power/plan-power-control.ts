@@ -172,7 +172,7 @@ export function planNetworkWipe(draft: Draft, name: string, from: 'pxe' | 'http'
   )
     throw refuse(
       'etcd has no quorum without this node, so its disk may have the last copy of the etcd data',
-      'Bring the other control planes back first, or see `ichor restore`.',
+      'Bring the other control planes back first, or see `ichor restore FILE`.',
     );
   const cutBy = powerMethodArguments(machine, 'cut its power', ({ can }) => can.includes('off')).by;
   const methodArgs = bootMethodArguments(machine, { source: from });

@@ -226,7 +226,7 @@ function nodeFindings({ cluster }: PlanInput, { contents, archive }: WholeDataba
     named !== cluster.name &&
       `the backup is of a cluster named ${named}, which has the same secrets as ${cluster.name}`,
     former.length > 0 &&
-      `the backup has Nodes that are not in the cluster file: ${former.join(', ')}. \`ichor remove\` deletes them afterwards`,
+      `the backup has Nodes that are not in the cluster file: ${former.join(', ')}. \`ichor remove NODE\` deletes them afterwards`,
     newer.length > 0 && `the backup has no Node ${newer.join(', ')}: labels and taints that were set by hand are lost`,
   ].flatMap((message) => (message === false ? [] : { ...byRule('backup-differs'), message }));
 }

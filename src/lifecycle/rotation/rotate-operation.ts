@@ -7,7 +7,7 @@ import { planOf } from '../core/plan/finish-plan.ts';
 import type { Ending, Operation, Run } from '../core/runner/operation.ts';
 import { requestConsent, draftOf, type Draft } from '../core/step/draft.ts';
 import { rotationOf, type Rotation } from '../core/step/rotation-tools.ts';
-import { interruptionOf, isUnsent, nodesOfRotation, obstacleOf, planStrayCas } from './rotation-limits.ts';
+import { interruptionsOf, isUnsent, nodesOfRotation, obstacleOf, planStrayCas } from './rotation-limits.ts';
 import { planRotation } from './rotation-steps.ts';
 import { restartWorkloads } from './steps/rotation-objects.ts';
 import { finishSecrets } from './steps/rotation-tasks.ts';
@@ -57,7 +57,7 @@ export function rotate({ secret, dropsOld = false }: RotateOptions): Operation<R
         });
       }
       planStrayCas(draft, changes, !rotation.isResumed && !dropsOld);
-      for (const loss of new Set(changes.flatMap((change) => interruptionOf(change, nodes) ?? [])))
+      for (const loss of interruptionsOf(changes, nodes))
         requestConsent(draft, { action: 'interrupt', subject: secret, loss, need: 'required' });
       addBundleWarningsAndConsents(draft, rotation, dropsOld ? changes : []);
       const isStored = dropsOld || (rotation.isResumed && changes.length === rotation.changes.length);
@@ -125,7 +125,7 @@ function endingOf({ plan, facts: { changes, file, copy } }: Run<Rotation>, isAll
       : []),
     ...(isAll
       ? [
-          'Not rotated: the values in your Kubernetes Secrets, the secrets of features, and the age key (`ichor secrets rotate --age`). Older backups still hold the old secrets: rotate again after you restore one onto blank machines.',
+          'Not rotated: the values in your Kubernetes Secrets, the secrets of features, and the age key (`ichor secrets rotate FILE --age KEY`). Older backups still hold the old secrets: rotate again after you restore one onto blank machines.',
         ]
       : []),
   ];

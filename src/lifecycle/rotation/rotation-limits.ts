@@ -12,6 +12,7 @@ import { secretStateOn, canHoldOldAndNew, controlPlanesIn, rebootsForToken } fro
 import { enablesKubeSpan } from '../../observe/facts/rotation.ts';
 import { bundleRefusal, unknownTalosCaMessage, strayCas } from '../core/plan/bundle.ts';
 import { NOTHING_CHANGED } from '../../base/no-change.ts';
+import { groupBy } from '../../base/node-names.ts';
 
 /** The nodes that take part. A node that missed a step would be locked out, so a rotation begins only when all of them answer. */
 export function nodesOfRotation({ inventory, input }: Draft, isResumed: boolean): readonly Binding[] {
@@ -139,14 +140,28 @@ export function obstacleOf(
   return undefined;
 }
 
-/** Describes the outage that needs consent; undefined if there is none. */
-export function interruptionOf(change: SecretChange, nodes: readonly Binding[]): string | undefined {
+/** Describes the outages that need consent. Secrets with the same effect share its sentence. */
+export function interruptionsOf(changes: readonly SecretChange[], nodes: readonly Binding[]): readonly string[] {
+  const effects = changes.flatMap((change) =>
+    effectsOf(change, nodes).map((effect) => ({ effect, title: SECRET_TITLES[change.name] })),
+  );
+  const shared = [...groupBy(effects, ({ effect }) => effect)].map(([effect, alike]) => ({
+    effect,
+    titles: alike.map(({ title }) => title).join(', '),
+  }));
+
+  return [...groupBy(shared, ({ titles }) => titles)].map(
+    ([titles, alike]) => `${titles}: ${alike.map(({ effect }) => effect).join('; ')}`,
+  );
+}
+
+function effectsOf(change: SecretChange, nodes: readonly Binding[]): readonly string[] {
   const hasOverlap = canHoldOldAndNew({ nodes }, change);
   const pause =
     controlPlanesIn({ nodes }).length === 1
       ? 'the Kubernetes API pauses while the only control plane restarts it'
       : undefined;
-  const effects = {
+  return {
     'talos-ca': ['every existing talosconfig stops working'],
     'trustd-token': [nodes.some(rebootsForToken) ? 'every node reboots, one at a time' : undefined],
     'etcd-ca': ['all control planes reboot at once, without a drain; etcd and the Kubernetes API are down meanwhile'],
@@ -164,8 +179,7 @@ export function interruptionOf(change: SecretChange, nodes: readonly Binding[]):
       pause,
     ],
     'cluster-secret': ['nodes cannot discover each other until all have the new secret'],
-  }[change.name].filter((effect) => effect !== undefined);
-  return effects.length === 0 ? undefined : `${SECRET_TITLES[change.name]}: ${effects.join('; ')}`;
+  }[change.name].flatMap((effect) => effect ?? []);
 }
 
 /** True when every node was read and none has received the new secret, so that a rotation can still leave it out. */

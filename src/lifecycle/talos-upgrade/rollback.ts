@@ -109,7 +109,7 @@ function configFindings(
       ? 'may refuse its config, which could not be read'
       : `refuses its config (${refused.slice(0, 3).join(', ')}${more})`;
   const message = `${goesBackText(node, other)}, which ${why}: the node would then not boot`;
-  const instead = 'reinstall the node: `ichor reset`, then `ichor apply` with the older `talos:`.';
+  const instead = 'reinstall the node: `ichor reset NODE`, then `ichor apply` with the older `talos:`.';
   const hint = other.isKnown
     ? `Instead, ${instead}`
     : `The rollback is safe if the other image is newer than ${minorOf(other.talos)}, as it is after a rollback. Otherwise, ${instead}`;

@@ -17,7 +17,7 @@ import type { NodeStep } from '../core/step/step.ts';
 export const INSTALLER_STORE = 'system';
 const REASON_LINES = 3;
 const NO_ROLLBACK_HINT =
-  'The installer may have deleted the previous image, so `ichor rollback` is not available until an upgrade succeeds. ';
+  'The installer may have deleted the previous image, so `ichor rollback NODE` is not available until an upgrade succeeds. ';
 const KEPT_OUTPUT = 2_000;
 
 /**

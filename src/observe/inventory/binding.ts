@@ -159,7 +159,7 @@ function rivalConflict({ spec: { name }, seen }: Evidence, rival: Rival, member?
   return {
     rule: 'node-still-runs',
     message: `a new machine waits to become ${name}, and the old one still runs ${rival.name === name ? 'under that name' : `at its address, as ${rival.name}`}`,
-    hint: 'Switch the old machine off (`ichor shutdown` works while the file still describes it), and never boot it from its disk again. Kubernetes notices it after 40 seconds; then run this again.',
+    hint: 'Switch the old machine off (`ichor shutdown NODE` works while the file still describes it), and never boot it from its disk again. Kubernetes notices it after 40 seconds; then run this again.',
   };
 }
 

@@ -44,7 +44,7 @@ export function isLeaderless({ leaderId, isLearner }: EtcdMemberStatus): boolean
 export function describeAlarm(alarm: EtcdAlarmName): Pick<NodeProblem, 'message' | 'hint'> {
   return alarm === 'NOSPACE'
     ? {
-        message: 'etcd has the alarm NOSPACE: its database is over its quota, and the cluster rejects writes',
+        message: 'etcd has the alarm NOSPACE: its database is full, so the cluster rejects writes',
         hint: 'Run `ichor etcd alarms --clear`. If the data itself fills the quota, raise `quota-backend-bytes` in `cluster.etcd.extraArgs` and run `ichor apply`.',
       }
     : {

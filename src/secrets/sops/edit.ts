@@ -123,7 +123,7 @@ function insert(opened: OpenedSops, path: readonly string[], wanted: MacLeaf, co
       'invalid-input',
       `${file}: ${path.join('.')} cannot be added: a list, a map or a flow-style value is in the way`,
       {
-        hint: 'Decrypt the file with `ichor secrets decrypt`, edit the result, then encrypt it with `ichor secrets encrypt`.',
+        hint: 'Decrypt the file with `ichor secrets decrypt FILE`, edit the result, then encrypt it with `ichor secrets encrypt FILE`.',
       },
     );
   }

@@ -55,7 +55,7 @@ export async function encryptSops(text: string, encryption: SopsEncryption, cont
   const document = readSopsDocument(text, context.file);
   if (document.metadata !== undefined) {
     throw new IchorError('invalid-input', `${context.file} is already encrypted`, {
-      hint: 'Use `ichor secrets recipients` or `ichor secrets rotate` to change its keys.',
+      hint: 'Use `ichor secrets recipients FILE` or `ichor secrets rotate FILE` to change its keys.',
     });
   }
   if (document.collections[0]?.isFlow !== false) {

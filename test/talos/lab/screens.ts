@@ -19,6 +19,7 @@ import { bindStep } from '../../../src/lifecycle/subjects.ts';
 import type { Cluster } from '../../../src/spec/model.ts';
 import { silentContext } from '../../support/cli-in-process.ts';
 import { screenFaults } from '../../support/screen-rules.ts';
+import { Said } from '../../../src/cli/terminal/said.ts';
 
 const TERMINAL = { isTTY: true, columns: 80, rows: 24 };
 
@@ -43,7 +44,8 @@ async function screenOf(cluster: Cluster, events: readonly RunEvent[], isTermina
   const answer = async (question: string): Promise<string> => (say(silent, question), 'yes');
   const context = { ...silent, prompts: { text: answer, select: () => Promise.reject(new Error('no choice is due')) } };
 
-  const log = new RunLog();
+  const said = new Said();
+  const log = new RunLog(false, said);
   let progress: Progress = { ...EMPTY_PROGRESS, cluster };
   let shown: ShownPlan | undefined;
   for (const event of events) {
@@ -55,8 +57,14 @@ async function screenOf(cluster: Cluster, events: readonly RunEvent[], isTermina
         nodes: progress.nodes ?? [],
         kubernetes: { kind: 'unread', why: 'no event has it' },
       } as const;
-      shown = { cluster, observation, plan: isTerminal ? withoutGiven(event.plan) : event.plan, willAsk: isTerminal };
-      createPlanPrinter(context, {})(shown);
+      shown = {
+        cluster,
+        observation,
+        plan: isTerminal ? withoutGiven(event.plan) : event.plan,
+        willAsk: isTerminal,
+        goal: event.title,
+      };
+      createPlanPrinter(context, {}, said)(shown);
 
       const questions = new ConsentQuestions(context, cluster.name);
       questions.noteShown(shown);
@@ -70,7 +78,7 @@ async function screenOf(cluster: Cluster, events: readonly RunEvent[], isTermina
 
     const colours = stderrColours(context);
     if (isTerminal) say(context, renderBoard(progress, { ...TERMINAL, now: event.time, colours }).join('\n'));
-    const result = withClosingWords(resultOf(event, events, progress), { shown, lacksApproval: false });
+    const result = withClosingWords(resultOf(event, events, progress), { shown, said, lacksApproval: false });
     say(context, renderEnding(result, { colours, nodes: progress.nodes }));
   }
 

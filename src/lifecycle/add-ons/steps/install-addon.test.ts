@@ -55,12 +55,7 @@ testJudge(installAddon, CILIUM, [
 ]);
 
 testJudge(installAddon, FLUX, [
-  [
-    'it runs',
-    platform([addon({ name: 'gitops', title: 'flux 2.9.4' })]),
-    'done',
-    'first sync is healthy. It follows Git',
-  ],
+  ['it runs', platform([addon({ name: 'gitops', title: 'flux 2.9.4' })]), 'done', 'first sync is healthy'],
   ['only the network is there', platform([addon()]), 'pending', 'flux 2.9.4 to be applied'],
 ]);
 

@@ -2,7 +2,7 @@ import { away, foreign, maintenance, mistaken, secure, seen, testJudge } from '.
 import { reachNode } from './reach-node.ts';
 
 testJudge(reachNode, {}, [
-  ['in maintenance', seen(maintenance('cp-1')), 'done', 'in maintenance at 10.0.4.101'],
+  ['in maintenance', seen(maintenance('cp-1')), 'done', 'in maintenance mode at 10.0.4.101'],
   ['with its config', seen(secure('cp-1')), 'done', "with this cluster's certificates"],
   ['another cluster answers', seen(foreign('cp-1')), 'failed', 'belongs to another cluster'],
   ['another machine answers', seen(mistaken('cp-1')), 'failed', 'is a different machine'],

@@ -270,7 +270,7 @@ export function quorumLossWithout(
       known === 2
         ? 'A two-member etcd loses quorum if either member is down, so Talos refuses: add a third control plane. If the cluster file already lists one, `ichor apply` lets it join.'
         : unlistedMachines(cluster, observation).some(({ member }) => member !== undefined)
-          ? 'Some members are not in the file. Bring them back and add them to the file, or remove them with `ichor remove`.'
+          ? 'Some members are not in the file. Bring them back and add them to the file, or remove them with `ichor remove NODE`.'
           : 'Bring the other control planes back first.',
   };
 }

@@ -48,7 +48,7 @@ function judgeWipe(step: WipeStep, observation: Observation, _?: Observation, ac
   if (seen !== undefined && isAnswering(seen))
     return failed(
       `${node} answers again, and did not boot from the network`,
-      'Nothing was wiped, and the wipe request is cancelled. `ichor reset` wipes a node that answers.',
+      'Nothing was wiped, and the wipe request is cancelled. `ichor reset NODE` wipes a node that answers.',
     );
   const hint =
     '`ichor serve netboot` shows whether the machine has sent a boot request. If it has not, run `ichor doctor netboot`.';

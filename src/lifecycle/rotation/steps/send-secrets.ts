@@ -41,7 +41,7 @@ export const sendSecrets = defineStep<SendStep>({
     affectsTraffic: secrets.some((id) => !TALOS_API_SECRETS.has(id)),
   }),
   describe: ({ node, args }) => `${args.does} on ${node}`,
-  outcome: ({ args }) => ({ does: [args.does] }),
+  outcome: ({ args }) => ({ does: [args.does], finished: args.does }),
   judge,
   action: { admit: whenIdle, run: onNode(send) },
 });
@@ -88,7 +88,7 @@ export function judgeUnreachable(node: string, reached: Reached | undefined): Ju
   }
   return pending(
     `${node} to answer`,
-    `The rotation stops here, so that ${node} is not locked out. Bring the node back, or remove it with \`ichor remove\`. Then run the same command again.`,
+    `The rotation stops here, so that ${node} is not locked out. Bring the node back, or remove it with \`ichor remove NODE\`. Then run the same command again.`,
   );
 }
 

@@ -55,7 +55,7 @@ describe.each(['pair', 'three'] as const)('on the cluster "%s"', (shape) => {
 
     const { exit, message, hint } = await world.apply();
 
-    expect(promise?.message).toMatch(/^a config change on .* is taken back$/);
+    expect(promise?.message).toMatch(/^Ichor reverts the config change on .* if it breaks/);
     expect(message).toMatch(edit.cause);
     expect(message).toMatch(/The change was taken back on [^:]*$/);
     expect([exit, hint]).toEqual([3, expect.stringContaining('No node has the change.')]);
