@@ -68,8 +68,8 @@ describe('a cluster from nothing, by the built program over sockets', () => {
     expect(result.stderr).toContain('done: home is up');
     expect(result.code).toBe(0);
     expect(result.stderr.match(/cp-1: bootstrap etcd$/gm)).toHaveLength(1);
-    expect(result.stderr).toMatch(/cp-2: done: left maintenance: answers at 10\.0\.4\.102/);
-    expect(result.stderr).toMatch(/cp-2: done: etcd member \w+ is a healthy voter among/);
+    expect(result.stderr).toMatch(/✓ cp-2 +Talos installed/);
+    expect(result.stderr).toMatch(/✓ cp-2 +joined etcd/);
     expect(result.stderr).toContain('is a healthy voter among 3');
     expect(result.stderr).toMatch(/✓ \d+ checks passed/);
   });

@@ -51,6 +51,6 @@ it.runIf(canMakeTerminal())('one question covers three Windows disks, and the pl
 
   const agreed = await apply('y');
   expect(agreed).toMatchObject({ questions, code: 130 });
-  expect(agreed.screen).toContain('each of cp-1, cp-2, cp-3 would lose Windows');
+  expect(agreed.screen).toMatch(/cp-1 cp-2 cp-3 +Windows/);
   expect(agreed.screen).not.toContain('--confirm');
 });

@@ -164,7 +164,7 @@ describe('a running cluster whose file changes', () => {
     alone.remove();
 
     expect([first.code, shown.code, refused.code, confirmed.code], confirmed.stderr).toEqual([0, 2, 4, 0]);
-    expect(shown.stdout).toContain('only voter');
+    expect(shown.stdout).toContain('is the only');
     expect(refused.stderr).toContain('--confirm reboot:cp-1');
     expect(calls['cp-1 Upgrade']).toBe(1);
   });

@@ -77,10 +77,7 @@ describe('volumes of one node, one after another', () => {
     const refused = await apply();
     const done = await apply('--confirm', 'cp-1/sda');
 
-    expect([refused.code, refused.stderr]).toEqual([
-      4,
-      expect.stringContaining('cp-1 would lose Ceph OSD on /dev/sda'),
-    ]);
+    expect([refused.code, refused.stderr]).toEqual([4, expect.stringMatching(/cp-1 +Ceph OSD on \/dev\/sda/)]);
     expect(refused.stderr).toContain('--confirm erase:cp-1/sda');
     expect(done.code, done.stderr).toBe(0);
     expect(await status()).toContain('cp-1 u-data ready 40.0 GB (37.3 GiB) /dev/nvme1n1p1 /var/mnt/data');
@@ -120,7 +117,7 @@ describe('volumes of one node, one after another', () => {
 
     expect([refused.code, refused.stderr]).toEqual([
       4,
-      expect.stringContaining('cp-1 would lose u-data on /dev/nvme1n1 with 40.0 GB (37.3 GiB)'),
+      expect.stringContaining('u-data on /dev/nvme1n1 with 40.0 GB (37.3 GiB)'),
     ]);
     expect(done.code, done.stderr).toBe(0);
     expect(await status()).toContain('cp-1 u-data ready 20.0 GB (18.6 GiB) /dev/nvme1n1p1');

@@ -59,7 +59,9 @@ export const QUORUM_LOST = 'etcd lost its majority';
 export function givesUpQuorum({ plan }: RunResult): boolean {
   return (
     plan?.steps.some(({ args }) => args['endsCluster'] === true) === true ||
-    plan?.consents?.some(({ loss }) => /only voter|last copy|all control planes reboot at once/.test(loss)) === true
+    plan?.consents?.some(({ loss }) =>
+      /is the only control plane: |last copy|all control planes reboot at once/.test(loss),
+    ) === true
   );
 }
 

@@ -113,7 +113,13 @@ function wordRuns(text: string): readonly string[] {
 }
 
 function wordsOf(text: string): readonly string[] {
-  return text.toLowerCase().match(/\w(?:[\w./:'’-]*\w)?/g) ?? [];
+  // The process, computer and id of a run are its one name.
+  return (
+    text
+      .toLowerCase()
+      .replaceAll(/\(process [^)]*\)/g, 'run')
+      .match(/\w(?:[\w./:'’-]*\w)?/g) ?? []
+  );
 }
 
 /** Nodes, pods, paths, settings and versions have a dash, a dot or a slash in their names. A rule's id names no object. */

@@ -4,7 +4,7 @@ import { describeEvent, isWorthShowing } from '../../app/views/run-events.ts';
 import { mergeSimilarRows, boardRows } from '../../app/views/run-rows.ts';
 import { renderDuration } from '../../base/duration.ts';
 import { nodeNames } from '../../base/node-names.ts';
-import { shownActions, type RunEvent } from '../../lifecycle/core/index.ts';
+import { kindOf, shownActions, withoutNodeName, type RunEvent } from '../../lifecycle/core/index.ts';
 import { Said } from './said.ts';
 
 export const HEARTBEAT_MS = 60_000;
@@ -86,14 +86,22 @@ export class RunLog {
   }
 
   /** Every step that ends gets its line. If a notice or an earlier step has had its result, the line names the step instead. */
-  #resultOf({ node, step: id = '' }: RunEvent, result: string, { steps }: Progress): string {
-    const key = `${node}: ${result}`;
-    const isKnown = this.#results.has(key) || this.#said.news(result, node) === '';
-    this.#results.add(key);
+  #resultOf(
+    { node, step: id = '', remark }: RunEvent & { kind: 'step-done' },
+    result: string,
+    { steps }: Progress,
+  ): string {
+    const isKnown = (text: string): boolean => this.#results.has(`${node}: ${text}`);
+    const isSameResult = isKnown(result) || this.#said.news(result, node) === '';
+    const isSameRemark = remark !== undefined && isKnown(remark);
+    for (const text of [result, remark ?? []].flat()) this.#results.add(`${node}: ${text}`);
 
     const step = steps.get(id)?.step;
-    const actions = step === undefined ? [] : shownActions(step);
-    return isKnown && actions.length > 0 ? `${actions.join(', ')}: as above` : result;
+    const kind = step && kindOf(step);
+    if (step !== undefined && kind?.action !== undefined && isSameResult)
+      return `${shownActions(step).join(', ') || withoutNodeName(kind.describe(step), node)}: as above`;
+
+    return isSameRemark ? result.replace(remark, 'with the same restarts') : result;
   }
 }
 

@@ -40,7 +40,9 @@ export async function moveVipAway(node: OpenNode, context: StepContext): Promise
       const other = await openNode(name, context);
       if (other !== undefined && (await hasAddress(other, vip))) return report(`the VIP ${vip} has moved to ${name}`);
     }
-  report(`the VIP ${vip} did not move: it does not answer while the API server of ${node.name} restarts`);
+  report(
+    `the VIP ${vip} did not move: it stays on ${node.name}, and is unreachable while the API server there restarts`,
+  );
 }
 
 function hasReadyServer({ observation }: StepContext, name: string): boolean {

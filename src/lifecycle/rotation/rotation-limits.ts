@@ -147,7 +147,7 @@ export function interruptionsOf(changes: readonly SecretChange[], nodes: readonl
   );
   const shared = [...groupBy(effects, ({ effect }) => effect)].map(([effect, alike]) => ({
     effect,
-    titles: alike.map(({ title }) => title).join(', '),
+    titles: alike.length > 2 ? `${alike.length} secrets` : alike.map(({ title }) => title).join(', '),
   }));
 
   return [...groupBy(shared, ({ titles }) => titles)].map(

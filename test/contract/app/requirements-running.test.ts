@@ -10,7 +10,7 @@ const ARGO = 'scheduling: true\ngitops: { argocd: { repo: https://git.example/ho
 test('three control planes come up with Cilium, then Argo CD, behind a VIP that fails over', async () => {
   const { ichor } = await operatorShell(fileOf({ controlPlanes: 3, cni: 'cilium' }) + ARGO);
 
-  const run = await ichor('apply --yes');
+  const run = await ichor('apply --yes --verbose');
   const status = await ichor('status --evidence');
   const { observation } = JSON.parse((await ichor('status --output json')).replace(/^[^{]*/, ''));
 
@@ -45,7 +45,7 @@ test('a running cluster gets a worker, a setting and a static address, and shows
   await ichor('apply --yes');
 
   await edit('#worker', `${worker}patches: [{ machine: { certSANs: [once.example] } }]\n`);
-  expect(await ichor('apply --yes')).toMatch(/w-1: done: Node Ready.*2 of 2 nodes Ready/);
+  expect(await ichor('apply --yes')).toMatch(/✓ w-1 +Node Ready.*2 of 2 nodes Ready/);
   await edit('address: dhcp', 'address: 10.0.4.120');
   await ichor('apply --yes --confirm move:w-1');
   editNode(simulation, 'w-1', { metadata: { labels: { tier: 'db' } } }, 'kubectl-label');
@@ -97,7 +97,7 @@ scheduling: true
 features: { kata-firecracker: { after: blockfile-scratch, install: true } }
 `);
 
-  const run = await ichor('apply --yes --confirm reboot:cp-1');
+  const run = await ichor('apply --yes --verbose --confirm reboot:cp-1');
   const status = await ichor('status --evidence');
 
   expect(run).toMatch(/install Kata.*reboot.*tried on cp-1/i);

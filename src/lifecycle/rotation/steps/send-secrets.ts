@@ -41,7 +41,7 @@ export const sendSecrets = defineStep<SendStep>({
     affectsTraffic: secrets.some((id) => !TALOS_API_SECRETS.has(id)),
   }),
   describe: ({ node, args }) => `${args.does} on ${node}`,
-  outcome: ({ args }) => ({ does: [args.does], finished: args.does }),
+  outcome: ({ args }) => ({ does: [args.does], finished: `${args.does}: done` }),
   judge,
   action: { admit: whenIdle, run: onNode(send) },
 });

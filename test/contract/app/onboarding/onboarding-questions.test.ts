@@ -43,7 +43,7 @@ test('Enter at every question takes three PCs with Windows, and apply still asks
   });
   await ichor('check --live --strict');
   expect(await ichor('apply --yes', 4)).toMatch(
-    /: each of cp-1, cp-2, cp-3 would lose Windows and all its files on .dev.sda\n.*erase:cp-1.sda/,
+    /cp-1 cp-2 cp-3 +Windows and all its files on .dev.sda[^]*needs your consent\n.*erase:cp-1.sda/,
   );
 });
 

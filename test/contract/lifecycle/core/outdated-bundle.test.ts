@@ -101,7 +101,7 @@ describe.each(SECRET_NAMES)('with an outdated %s', (secret) => {
       const { text } = await lab.ichor(command, code);
       const remarks = text
         .split('\n')
-        .filter((line) => /^(error|warning|✗|!|\d\.)/.test(line) && !line.includes('in the clear'));
+        .filter((line) => /^( {2}- )?(error|warning|✗|!|\d\.)/.test(line) && !line.includes('in the clear'));
       expect(remarks[0], text).toContain('is outdated');
       expect(text).toMatch(says);
       expect(text).not.toMatch(RESET_ADVICE);
