@@ -12,7 +12,7 @@ import { createTalosConnector } from '../../talos-api/sockets.ts';
 import { issueCredentials, throwawayBundle } from '../credentials/secrets.ts';
 import type { Environment } from '../environment/environment.ts';
 import type { Host } from '../environment/host.ts';
-import { FOREIGN_CERTIFICATE, MAY_HAVE_HALTED } from '../../reference/start-over.ts';
+import { FOREIGN_CERTIFICATE, MAY_HAVE_HALTED, OFF_OR_HALTED } from '../../reference/start-over.ts';
 
 const HAS_CONFIG = 'it already has a machine config';
 
@@ -127,6 +127,6 @@ function probeOf({ clock, dialer, ports }: Environment): PortProbe {
 /** What to do about the machines that a scan has skipped or missed. */
 export function startOverHint(skipped: FoundMachines['skipped']): string {
   return skipped.some(({ why }) => why === HAS_CONFIG)
-    ? `A skipped machine belongs to a cluster. ${FOREIGN_CERTIFICATE}`
+    ? `${OFF_OR_HALTED}\nA skipped machine belongs to a cluster. ${FOREIGN_CERTIFICATE}`
     : MAY_HAVE_HALTED;
 }

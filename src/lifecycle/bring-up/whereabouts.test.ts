@@ -84,3 +84,15 @@ test.each<[string, readonly AwayPhase[], RegExp, number?]>([
   expect(wait.waitingFor).toMatch(waitingFor);
   expect(wait.patienceMs).toBe(patienceMs);
 });
+
+test.each([
+  ['is up with a closed API', UP],
+  ['is silent', SILENT],
+])('the wait for a new machine that %s names the halt, and how to wipe an old Talos', (_, isUp) => {
+  const away = [{ isUp, since: 0 }];
+  const reached = { kind: 'unreachable', tried: [], code: 'unreachable', why: 'not reachable', away } as const;
+
+  const { hint } = pendingFirstAnswer('cp-1', { node: 'cp-1', reached, facts: factsUnread('test') }, 10_000);
+
+  expect(hint).toMatch(/The ISO halts.*"Reset system disk"/);
+});

@@ -4,6 +4,7 @@
  */
 import { describeBarrier, portHint } from '../../observe/facts/port-state.ts';
 import type { AwayPhase, NodeObservation } from '../../observe/facts/observation.ts';
+import { WIPE_OLD_TALOS } from '../../reference/start-over.ts';
 import type { Judgement } from '../core/step/step-kind.ts';
 
 /** Allows for an install, a reboot with slow firmware, and Talos' startup. */
@@ -83,7 +84,7 @@ export function pendingFirstAnswer(
   if (hint === undefined && last?.isUp === true)
     return waitFor(
       `${node} to open its API (it is up, and its API is closed: it is starting, is still installing, or has halted)`,
-      'Talos 1.12 and earlier does not answer while it installs, which can take 20 minutes. Booted from a USB drive or ISO after that, it halts, and its console says so: take the medium out and reboot it.',
+      `Talos 1.12 and earlier does not answer while it installs, which can take 20 minutes. The ISO halts on a machine whose disk has Talos, and the console says so. To keep that Talos, remove the USB drive or ISO and reboot. ${WIPE_OLD_TALOS}`,
     );
   if (hint === undefined && inferBootPhase(away, now) === 'rebooting') return pendingReturn(node, observed, now);
   return {
@@ -91,7 +92,7 @@ export function pendingFirstAnswer(
       `${node} to answer (${why})`,
       hint ??
         hintIfSilent ??
-        'Is it powered on and booted into Talos? The ISO halts on a machine whose disk has Talos already, and the console says so. `ichor discover` lists what answers on the network; `--at NODE=IP` gives its current address, and with `network.subnet` Ichor looks for it.',
+        `Is it powered on and booted into Talos? \`ichor discover\` lists what answers on the network; \`--at NODE=IP\` gives its current address, and with \`network.subnet\` Ichor looks for it. The ISO halts on a machine whose disk has Talos already, and the console says so. ${WIPE_OLD_TALOS}`,
     ),
     patienceMs: SILENCE_MS,
   };

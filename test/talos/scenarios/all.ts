@@ -51,6 +51,7 @@ import { kubernetesArguments } from './kubernetes-arguments.ts';
 import { vmClaims } from './vm-claims.ts';
 import { vmHardware } from './vm-hardware.ts';
 import { singleOldMedium, vmOldMedium } from './vm-old-medium.ts';
+import { vmStartOver } from './vm-start-over.ts';
 import { vmNetbootApart } from './vm-netboot-apart.ts';
 import { vmConfigReboot, vmExtension, vmFailingInstaller, vmRollback, vmUpgrade } from './vm-upgrades.ts';
 import { vmLockedVolume, vmStateEncryption, vmVolumeEdits, vmVolumeGrows, vmVolumes } from './vm-volumes.ts';
@@ -195,6 +196,7 @@ export const SCENARIOS: readonly Scenario[] = [
   vmStateEncryption,
   vmRebuild,
   vmDestroy,
+  vmStartOver,
   vmNetboot,
   vmNetbootApart,
   vmOldMedium,

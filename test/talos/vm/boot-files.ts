@@ -69,10 +69,19 @@ const TUNNEL = {
   restart: 'always',
 };
 
+/** Talos' imager gives this to an ISO, and to no other image (pkg/imager/imager.go). */
+const OF_ISO = 'talos.halt_if_installed=1';
+
 /** Makes the files in the cluster's folder, once, and gives their paths. */
-export async function bootFiles(talos: TalosVersion, schematic: Schematic, isSigned = false): Promise<BootFiles> {
+export async function bootFiles(
+  talos: TalosVersion,
+  schematic: Schematic,
+  isSigned = false,
+  use: 'iso' | 'other' = 'other',
+): Promise<BootFiles> {
   const init = await buildReal(`init-${talos}`);
-  const folder = join(FOLDER, 'factory', schematicId(schematic).id, isSigned ? `${talos}-secureboot` : talos);
+  const variant = `${talos}${isSigned ? '-secureboot' : ''}${use === 'iso' ? '-iso' : ''}`;
+  const folder = join(FOLDER, 'factory', schematicId(schematic).id, variant);
   const files = {
     kernel: linuxFiles().kernel,
     initramfs: join(folder, 'initramfs'),
@@ -81,7 +90,7 @@ export async function bootFiles(talos: TalosVersion, schematic: Schematic, isSig
   };
   if (existsSync(files.uki)) return files;
 
-  writeFiles(folder, { 'os-release': osRelease(talos), cmdline: { text: commandLine(talos, schematic) } });
+  writeFiles(folder, { 'os-release': osRelease(talos), cmdline: { text: commandLine(talos, schematic, use) } });
   const tree = join(folder, 'tree');
   writeEarlyBoot(tree, talos, init);
   writeExtensions(tree, schematic);
@@ -112,9 +121,10 @@ export function machineArguments(): readonly string[] {
   return [ARGUMENTS, ...emulation].flatMap((words) => words.split(' '));
 }
 
-function commandLine(talos: TalosVersion, { customization }: Schematic): string {
+function commandLine(talos: TalosVersion, { customization }: Schematic, use: 'iso' | 'other'): string {
   return [
     ...machineArguments(),
+    ...(use === 'iso' ? [OF_ISO] : []),
     ...metaKernelArgs(customization?.meta ?? [], `v${talos}`),
     ...(customization?.extraKernelArgs ?? []),
   ].join(' ');

@@ -6,19 +6,16 @@ import { connect } from 'node:net';
 import { join, relative, resolve } from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
 import { stripVTControlCharacters } from 'node:util';
-import { stringify } from 'yaml';
-import { firstBootImageOf } from '../../../src/images/node-image.ts';
-import { loadSound } from '../../support/cluster-file.ts';
 import { cacheDirectory } from '../../support/real.ts';
 import { FOLDER } from '../cluster/folder.ts';
 import { each, writeFiles } from '../cluster/parts.ts';
-import { clusterFile, VM, type Firmware, type VmKind } from '../cluster/site.ts';
-import { KUBERNETES_VERSIONS, type TalosVersion } from '../cluster/versions.ts';
-import { bootFiles } from './boot-files.ts';
+import { VM, type VmKind } from '../cluster/site.ts';
+import type { TalosVersion } from '../cluster/versions.ts';
 import { offer, type VmFault } from './downloads.ts';
 import { publishSmallImages } from './images.ts';
+import { MEDIUM_ENTRIES, writeMedium, writeMediumWithMenu, type MediumEntry } from './medium.ts';
 import { prepareVm } from './prepare.ts';
-import { ISOLINUX, OVMF, qemuCommand, VM_FOLDER } from './qemu.ts';
+import { OVMF, qemuCommand, VM_FOLDER } from './qemu.ts';
 import { enrolKey, extendRevocations } from './secure-boot.ts';
 import { poll } from '../../support/poll.ts';
 import { publishControlPlaneImages, relaysCommand } from './control-plane.ts';
@@ -58,16 +55,36 @@ export class VirtualMachine {
    * listens or has loaded a config.
    */
   async start(source: TalosVersion | 'network', line: RegExp = BOOTED): Promise<void> {
-    await prepareVm(this.kind);
-    if (!existsSync(VM_FOLDER)) await this.replaceDisks();
-    if (this.kind.role === 'worker') await publishSmallImages();
-    else await this.#startRelays();
-    if (!this.#host.isRunning('services')) await this.#startServices();
+    await this.#prepare();
     if (source !== 'network') await writeMedium(source, this.kind.firmware);
     await this.#host.launch(VM.name, await qemuCommand(source === 'network' ? 'network' : 'medium', this.kind), {
       title: `power on, with ${source === 'network' ? 'PXE' : `a medium of Talos ${source}`}`,
       line,
       withinMs: 600_000,
+    });
+  }
+
+  /**
+   * Cuts the power, boots the medium although the disk may have Talos, and chooses this entry of the medium's menu. Resolves when the console
+   * shows `line`. The next `start` tries the disk first again. Only for UEFI without Secure Boot.
+   */
+  async startFromMedium(talos: TalosVersion, entry: MediumEntry, line: RegExp): Promise<void> {
+    if (this.kind.firmware !== 'uefi') throw new Error(`the medium for ${this.kind.firmware} has no boot menu`);
+
+    await this.#host.kill(VM.name);
+    await this.#prepare();
+    await writeMediumWithMenu(talos);
+    await this.#host.launch(VM.name, await qemuCommand('medium-first', this.kind), {
+      title: `power on, from a medium of Talos ${talos}: ${entry}`,
+      line: new RegExp(entry),
+      withinMs: 600_000,
+    });
+
+    const said = this.#saidFromNow();
+    writeFileSync(join(VM_FOLDER, 'keyboard'), `${SYSTEMD_BOOT_MENU.keysFor(MEDIUM_ENTRIES.indexOf(entry))}\r`);
+    await poll(`${String(line)} on the console`, async () => line.exec(said())?.[0], {
+      intervalMs: 200,
+      timeoutMs: 600_000,
     });
   }
 
@@ -127,12 +144,15 @@ export class VirtualMachine {
   }
 
   #nextMenu(shown: RegExp): Promise<string> {
-    const said = (): string => readFileSync(this.#host.consoleOf(VM.name), 'latin1');
-    const earlier = said().length;
-    return poll('the boot menu', async () => shown.exec(said().slice(earlier))?.[1], {
-      intervalMs: 200,
-      timeoutMs: 900_000,
-    });
+    const said = this.#saidFromNow();
+    return poll('the boot menu', async () => shown.exec(said())?.[1], { intervalMs: 200, timeoutMs: 900_000 });
+  }
+
+  /** Returns a reader of what the console prints after this call. */
+  #saidFromNow(): () => string {
+    const all = (): string => readFileSync(this.#host.consoleOf(VM.name), 'latin1');
+    const earlier = all().length;
+    return () => all().slice(earlier);
   }
 
   /** Every request to the data disk fails until the next start. Its content stays. */
@@ -191,6 +211,14 @@ export class VirtualMachine {
     const files = KEPT.map((name) => join(from, name)).filter((path) => existsSync(path));
     mkdirSync(to, { recursive: true });
     execFileSync('cp', ['-r', '--sparse=always', '--remove-destination', ...files, to]);
+  }
+
+  async #prepare(): Promise<void> {
+    await prepareVm(this.kind);
+    if (!existsSync(VM_FOLDER)) await this.replaceDisks();
+    if (this.kind.role === 'worker') await publishSmallImages();
+    else await this.#startRelays();
+    if (!this.#host.isRunning('services')) await this.#startServices();
   }
 
   async #startRelays(): Promise<void> {
@@ -266,31 +294,4 @@ function fillDataDisk(): void {
   });
   const size = `${VM.dataDisk.sizeBytes / 2 ** 20 - 2}M`;
   execFileSync('mkfs.ext4', ['-qF', '-E', `offset=${2 ** 20}`, 'data', size], { cwd: VM_FOLDER });
-}
-
-/** The network has no DHCP server, so the medium has the address that Ichor puts into META for `image.staticAddress`. */
-async function writeMedium(talos: TalosVersion, firmware: Firmware): Promise<void> {
-  const file = clusterFile({ controlPlanes: 1, workers: 0, hasVm: true, talos, kubernetes: KUBERNETES_VERSIONS.older });
-  const cluster = await loadSound(stringify(file));
-  const node = cluster.nodes.find(({ name }) => name === VM.name);
-  if (node === undefined) throw new Error(`the cluster file lacks ${VM.name}`);
-  const files = await bootFiles(talos, firstBootImageOf(cluster, node).schematic ?? {}, firmware === 'secure-boot');
-  rmSync(join(VM_FOLDER, 'medium'), { force: true });
-  const run = (program: string, ...args: readonly string[]): void =>
-    void execFileSync(program, args, { cwd: VM_FOLDER, stdio: 'pipe' });
-  if (firmware === 'bios') {
-    const menu = `DEFAULT talos\nLABEL talos\nLINUX vmlinuz\nINITRD initrd\nAPPEND ${readFileSync(files.cmdline, 'utf8')}\n`;
-    writeFiles(join(VM_FOLDER, 'iso'), {
-      'isolinux.bin': { copy: ISOLINUX },
-      'ldlinux.c32': { copy: '/usr/lib/syslinux/modules/bios/ldlinux.c32' },
-      'isolinux.cfg': { text: menu },
-      vmlinuz: { copy: files.kernel },
-      initrd: { copy: files.initramfs },
-    });
-    run('xorriso', ...'-as mkisofs -quiet -o medium -b isolinux.bin -no-emul-boot -boot-info-table iso'.split(' '));
-  } else {
-    writeFiles(VM_FOLDER, { 'EFI/BOOT/BOOTX64.EFI': { copy: files.uki } });
-    run('mkfs.vfat', '-C', 'medium', '65536');
-    run('mcopy', '-s', '-i', 'medium', 'EFI', '::');
-  }
 }

@@ -50,11 +50,11 @@ export function scsiTargetOfRoot(talos: TalosVersion): number {
   return 2 + ALL_TALOS.indexOf(talos);
 }
 
-/** For the cluster's network namespace. The firmware tries the system disk first, and then `fallback`. */
-export async function qemuCommand(
-  fallback: 'medium' | 'network',
-  { role, firmware }: VmKind,
-): Promise<readonly string[]> {
+/** What the firmware tries after the system disk, or with `medium-first` before it. */
+export type BootSource = 'medium' | 'medium-first' | 'network';
+
+/** For the cluster's network namespace. */
+export async function qemuCommand(source: BootSource, { role, firmware }: VmKind): Promise<readonly string[]> {
   const hasTwoCards = existsSync(join(VM_FOLDER, 'second-card'));
   const firstBoard = { mac: macOf(VM.name), uuid: '7d1c5a3e-94b2-4f68-a0c7-3e5b8d26f131' };
   const board = existsSync(join(VM_FOLDER, 'spare-board')) ? VM.spareBoard : firstBoard;
@@ -68,12 +68,12 @@ export async function qemuCommand(
     '-device virtio-rng-pci -device virtio-scsi-pci',
     hasTwoCards ? throughSwitch() : '-netdev tap,id=net0,ifname=tap0,script=no,downscript=no',
     // Without QEMU's ROM, which is iPXE, a network boot starts with the firmware's own PXE.
-    `-device virtio-net-pci,id=card0,netdev=net0,mac=${board.mac},romfile=${fallback === 'network' ? ',bootindex=2' : ''}`,
+    `-device virtio-net-pci,id=card0,netdev=net0,mac=${board.mac},romfile=${source === 'network' ? ',bootindex=2' : ''}`,
     `${disk('system', 0)},bootindex=1`,
     disk('data', 1),
     // The kernel has no USB drivers, so a SCSI disk stands in for a USB drive.
     ...(existsSync(join(VM_FOLDER, 'stick')) ? [`${disk('stick', 9)},id=stick`] : []),
-    ...(fallback === 'medium' ? [medium(firmware)] : []),
+    ...(source === 'network' ? [] : [`${medium(firmware)},bootindex=${source === 'medium-first' ? 0 : 2}`]),
     ...(hasTwoCards ? [`-device virtio-net-pci,id=card1,netdev=net1,mac=${VM.secondMac},romfile=`] : []),
   ].flatMap((line) => line.split(' '));
   for (const talos of ALL_TALOS) {
@@ -87,7 +87,7 @@ export async function qemuCommand(
 /** A BIOS tries only one hard disk, so its medium is a CD. */
 function medium(firmware: Firmware): string {
   const [media, device] = firmware === 'bios' ? ['cdrom', 'scsi-cd,scsi-id=8'] : ['disk', 'virtio-blk-pci'];
-  return `-drive if=none,id=medium,format=raw,media=${media},file=medium -device ${device},drive=medium,bootindex=2`;
+  return `-drive if=none,id=medium,format=raw,media=${media},file=medium -device ${device},drive=medium`;
 }
 
 /** A hub joins the switch's uplink with the tap. */
