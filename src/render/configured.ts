@@ -6,6 +6,8 @@ import { IchorError } from '../base/errors.ts';
 import { isBeyondTables } from '../catalog/versions.ts';
 import { clusterDnsOf, type ClusterDns } from '../spec/cluster-dns.ts';
 import type { Finding } from '../spec/finding.ts';
+import { patchThatSets } from '../spec/lint/overridden-keys.ts';
+import { CNI_VALUE } from '../spec/lint/patchable-keys.ts';
 import { lintConfigs, lintEachNode } from '../spec/lint/registry.ts';
 import { loadCluster, type LoadOptions, type LoadResult } from '../spec/load.ts';
 import { controlPlanes, type Cluster, type NodeSpec } from '../spec/model.ts';
@@ -81,6 +83,14 @@ export function tracedValues(cluster: Cluster, node: NodeSpec): readonly TracedV
     if (reason instanceof IchorError) return [];
     throw reason;
   }
+}
+
+/** Says who has left the CNI to the user, as a clause: the cluster file, or the patch that did. */
+export function whoTurnsCniOff(cluster: Cluster): string {
+  const [plane] = controlPlanes(cluster);
+  const where = plane && patchThatSets(plane, configOf(cluster, plane), CNI_VALUE);
+
+  return where === undefined ? 'the file says `cni: none`' : `a patch (${where.file}:${where.line}) turns the CNI off`;
 }
 
 export function configuredDns(cluster: Cluster): ClusterDns {

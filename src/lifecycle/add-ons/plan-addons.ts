@@ -8,6 +8,7 @@ import type { AddonObservation } from '../../kubernetes/addons/observe.ts';
 import { registeredNode } from '../../observe/facts/kubernetes-nodes.ts';
 import { valueOf, type Observation } from '../../observe/facts/observation.ts';
 import { byRule } from '../../reference/rules/rules.ts';
+import { whoTurnsCniOff } from '../../render/configured.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { findingAt } from '../../spec/lint/rule.ts';
 import { controlPlanes } from '../../spec/model.ts';
@@ -58,7 +59,7 @@ function planAddon(draft: Draft, recipe: Recipe): readonly Finding[] {
   const isClusterStarting = draft.steps.some(({ kind }) => kind === 'kubernetes-api' || kind === 'node-ready');
   if (observation.kubernetes.kind === 'unread' && !isClusterStarting) return [];
   const needsNetwork = !isCni && recipe.onlyMissing !== true && recipe.needsNoNetwork !== true;
-  if (needsNetwork && lacksNetwork(draft)) return [missingCniFinding(recipe)];
+  if (needsNetwork && lacksNetwork(draft)) return [missingCniFinding(draft, recipe)];
   const state = addonState(recipe.name, observation);
   // A new node still waits for the CNI's agent.
   if (state.isLeftToGit === true && !isCni) return [];
@@ -316,10 +317,10 @@ function lacksNetwork({ input }: Draft): boolean {
   return kubernetes.kind === 'unread' || !kubernetes.value.nodes.some(({ ready }) => ready);
 }
 
-function missingCniFinding({ title }: Recipe): Finding {
+function missingCniFinding({ input }: Draft, { title }: Recipe): Finding {
   return {
     ...byRule('waits-for-cni'),
-    message: `${title} is not installed yet: its pods need a network, and the file says \`cni: none\``,
+    message: `${title} is not installed yet: its pods need a network, and ${whoTurnsCniOff(input.cluster)}`,
     hint: 'Run `ichor apply` again once the CNI runs, or set a CNI in `network.cni`.',
   };
 }

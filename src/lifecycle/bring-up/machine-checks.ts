@@ -1,4 +1,5 @@
 /** Turns an observation into findings for the user: machines that differ from the spec, missing disks, and facts that could not be read. */
+import { optional } from '../../base/record.ts';
 import { comparableVersion } from '../../catalog/builds.ts';
 import { MEMORY_HINT, memoryShortage } from '../../catalog/memory.ts';
 import { isContainer } from '../../catalog/platforms.ts';
@@ -15,8 +16,11 @@ import {
 import { describePort, portHint } from '../../observe/facts/port-state.ts';
 import type { WantedConfig } from '../../observe/machine-config/wanted-config.ts';
 import { byRule } from '../../reference/rules/rules.ts';
+import { configOf } from '../../render/configured.ts';
 import type { Finding } from '../../spec/finding.ts';
+import { patchThatSets } from '../../spec/lint/overridden-keys.ts';
 import { PRIMARY_LINK_DELETED_HINT } from '../../spec/lint/overridden-network.ts';
+import { INSTALL_DISK_VALUE } from '../../spec/lint/patchable-keys.ts';
 import { type Cluster, type NodeSpec, hasIdentity } from '../../spec/model.ts';
 import { eitherCardKeys, isSelectedByOwnMac } from '../../spec/network/card-swap.ts';
 import { SYNC_MANIFESTS } from '../core/consent/consent.ts';
@@ -144,7 +148,7 @@ function installerFindings(node: NodeSpec, observed: NodeObservation, config: st
 /** Checks a machine's disks before its config is sent. */
 export function diskFindings(cluster: Cluster, installing: InstallingNode): readonly Finding[] {
   return [
-    ...installDiskFindings(installing),
+    ...installDiskFindings(cluster, installing),
     ...(installing.observed.reached.kind === 'maintenance'
       ? nodeIdFindings(installing.node, installing.observed, installing.config)
       : []),
@@ -152,27 +156,33 @@ export function diskFindings(cluster: Cluster, installing: InstallingNode): read
   ];
 }
 
-export function installDiskFindings({ node, observed, config }: InstallingNode): readonly Finding[] {
+export function installDiskFindings(cluster: Cluster, { node, observed, config }: InstallingNode): readonly Finding[] {
   if (observed.reached.kind !== 'maintenance' || observed.facts.disks.kind === 'unread' || isContainer(node)) return [];
   const chosen = resolveInstallDisk(config, observed.facts.disks.value);
+  const patch = patchThatSets(node, configOf(cluster, node), INSTALL_DISK_VALUE);
+  const about = (remark: Parameters<typeof findingAboutNode>[1]): Finding => ({
+    ...findingAboutNode(node, remark),
+    ...optional('where', patch),
+  });
+
   switch (chosen.kind) {
     case 'missing':
       // The install has removed that link, and a machine that keeps its Talos needs no install disk.
       if (!willInstall(node, observed) && contentLinkOf(config) !== undefined) return [];
       return [
-        findingAboutNode(node, {
+        about({
           ...byRule('install-disk-missing'),
           message: `${node.name} has no disk to install to: ${chosen.why}`,
-          hint: 'If no disk matches, the node accepts its config but stays in maintenance mode. Correct `install.disk`.',
+          hint: `If no disk matches, the node accepts its config but stays in maintenance mode. ${patch === undefined ? 'Correct `install.disk`.' : 'A patch chooses this disk. Correct it, or remove the disk from it so that `install.disk` counts.'}`,
         }),
       ];
     case 'ambiguous':
       return [
-        findingAboutNode(node, {
+        about({
           // This is a warning instead of an error if Talos is already installed, since the machine then boots from its existing disk.
           severity: valueOf(observed.facts.systemDisk) == null ? 'error' : 'warning',
           rule: 'install-disk-ambiguous',
-          message: `${node.name}: \`install.disk\` matches ${chosen.disks.length} disks, and Talos would overwrite the first one that it finds: ${describeChoices(chosen.disks, observed.facts.disks.value)}`,
+          message: `${node.name}: ${patch === undefined ? '`install.disk`' : 'the install disk of a patch'} matches ${chosen.disks.length} disks, and Talos would overwrite the first one that it finds: ${describeChoices(chosen.disks, observed.facts.disks.value)}`,
           hint: 'Use the selector that `ichor discover` shows for the disk.',
         }),
       ];

@@ -2,7 +2,7 @@
 import { manifestsInstall, notReinstalled } from '../../addons/reinstalled.ts';
 import { kindLister, listInstallations } from '../../kubernetes/installations.ts';
 import { byRule } from '../../reference/rules/rules.ts';
-import { configOf } from '../../render/configured.ts';
+import { configOf, whoTurnsCniOff } from '../../render/configured.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { controlPlanes } from '../../spec/model.ts';
 import type { RunDeps } from '../core/runner/operation.ts';
@@ -44,7 +44,7 @@ export async function readNotReinstalled(
       },
     !hasNetwork && {
       ...byRule('rebuild-without-cni'),
-      message: 'the file says `cni: none`, so the new cluster has no pod network until you install one',
+      message: `${whoTurnsCniOff(cluster)}, so the new cluster has no pod network until you install one`,
       hint: 'Install it yourself after the rebuild, such as with your helmfile, and run `ichor apply` again. Or set it in `network.cni`: `ichor import cluster` in an empty folder generates that setting from the running cluster.',
     },
     lost.length > 0 && {

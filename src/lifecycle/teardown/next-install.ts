@@ -28,7 +28,7 @@ export function nextInstallFindings(draft: Draft, node: NodeSpec): readonly Find
   const keepsDisks = reset !== undefined && reset.args.end !== 'off';
   return [
     ...secureBootFindings(node, seen, installerIn(config)),
-    ...(lostLink.length === 0 && keepsDisks ? installDiskFindings(wiped) : lostLink),
+    ...(lostLink.length === 0 && keepsDisks ? installDiskFindings(draft.input.cluster, wiped) : lostLink),
   ];
 }
 

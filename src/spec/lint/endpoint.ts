@@ -5,6 +5,7 @@ import type { Finding } from '../finding.ts';
 import { canonicalIp, hostOfUrl, isInside, parseIp } from '../ip.ts';
 import { controlPlanes, wantedIp, type NodeSpec } from '../model.ts';
 import { hasKubeVip } from '../vip.ts';
+import { keyOfNode } from './overridden-keys.ts';
 import {
   findingAt,
   findingIn,
@@ -117,7 +118,7 @@ function checkEndpointMatches(cluster: ConfiguredCluster, node: NodeSpec): reado
   if (used === undefined || normalizedEndpoint(used) === normalizedEndpoint(url)) return [];
   const problem = {
     ...byRule('endpoint-differs'),
-    message: `\`${node.name}\` uses the endpoint ${used}, but the cluster file has ${url}, which Ichor and kubeconfigs use`,
+    message: `\`${node.name}\` uses the endpoint ${used}, but ${keyOfNode(cluster, node, 'endpoint')} is ${url}, which Ichor and kubeconfigs use`,
     hint: 'Set `endpoint` to the URL that all nodes should use, and remove the patch. Ignore this warning if the difference is intended.',
     node: node.name,
   } as const;

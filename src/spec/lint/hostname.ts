@@ -2,6 +2,7 @@
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../finding.ts';
 import type { NodeSpec } from '../model.ts';
+import { keyAt } from './overridden-keys.ts';
 import { findingIn, type ConfigRule, type ConfiguredCluster } from './rule.ts';
 
 export const hostnameRule: ConfigRule = {
@@ -16,8 +17,9 @@ function checkNode(cluster: ConfiguredCluster, node: NodeSpec): readonly Finding
   if (registered === node.name) return [];
   const duplicate = cluster.nodes.find((other) => other !== node && cluster.configOf(other)?.host.name === name);
   if (node.hasUnmanagedHostname === true && duplicate === undefined) return [];
+  const key = keyAt(`nodes.${node.name}`, node.origin.where);
   const clash =
-    duplicate === undefined ? "the node's name in `nodes:` is its host name" : `\`${duplicate.name}\` has it too`;
+    duplicate === undefined ? `the node's name in ${key} is its host name` : `\`${duplicate.name}\` has it too`;
   const problem = {
     ...byRule('hostname-in-patch'),
     message: `a patch of \`${node.name}\` sets the host name ${JSON.stringify(name)}, but ${clash}`,

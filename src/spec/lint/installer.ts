@@ -3,6 +3,7 @@ import { releaseOfBuild } from '../../catalog/builds.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../finding.ts';
 import type { NodeSpec } from '../model.ts';
+import { keyOfNode } from './overridden-keys.ts';
 import { findingIn, type ConfigRule, type ConfiguredCluster, type Problem } from './rule.ts';
 
 export const installerRules: readonly ConfigRule[] = [
@@ -22,14 +23,14 @@ function checkNode(cluster: ConfiguredCluster, node: NodeSpec): readonly Finding
     ['nodes', node.name, 'image', 'installer'],
     ['nodes', node.name],
   ];
-  return [tagProblem(node, image), platformProblem(node, image)].flatMap((problem) =>
+  return [tagProblem(cluster, node, image), platformProblem(node, image)].flatMap((problem) =>
     problem === undefined ? [] : [findingIn(cluster, { ...problem, node: node.name }, { node, config, spec })],
   );
 }
 
 const OFFICIAL = /^(factory\.talos\.dev|ghcr\.io\/siderolabs)\//;
 
-function tagProblem(node: NodeSpec, image: string): Problem | undefined {
+function tagProblem(cluster: ConfiguredCluster, node: NodeSpec, image: string): Problem | undefined {
   const tag = tagOfImage(image);
   if (tag === undefined || tag === node.talos) return undefined;
   const release = releaseOfBuild(tag);
@@ -37,7 +38,7 @@ function tagProblem(node: NodeSpec, image: string): Problem | undefined {
   if (!OFFICIAL.test(image) && (release === undefined || release === releaseOfBuild(node.talos))) return undefined;
   return {
     ...byRule('installer-tag-differs'),
-    message: `installer ${image} of \`${node.name}\` has the tag ${tag}, but its Talos version is ${node.talos}: an upgrade would install ${tag}`,
+    message: `installer ${image} of \`${node.name}\` has the tag ${tag}, but ${keyOfNode(cluster, node, 'talos')} is ${node.talos}: an upgrade would install ${tag}`,
     hint: `Keep tag and version equal, or ${installerAlternative(image)}.`,
   };
 }

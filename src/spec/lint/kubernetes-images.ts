@@ -4,6 +4,7 @@ import { lintKubernetes } from '../../catalog/versions.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../finding.ts';
 import type { NodeSpec } from '../model.ts';
+import { keyOfNode } from './overridden-keys.ts';
 import { documentPosition, findingIn, type ConfigRule, type ConfiguredCluster, type Problem } from './rule.ts';
 
 export const kubernetesImageRule: ConfigRule = {
@@ -51,7 +52,7 @@ function checkNode(cluster: ConfiguredCluster, node: NodeSpec): readonly Finding
   const own = node.role === 'controlplane' ? [KUBELET, ...CONTROL_PLANE_COMPONENTS] : [KUBELET];
   return own.flatMap(({ component, name, path, kind }) => {
     const { image } = parts[component];
-    const problem = image === undefined ? undefined : problemOf(node, `${name} of \`${node.name}\``, image);
+    const problem = image === undefined ? undefined : problemOf(cluster, node, `${name} of \`${node.name}\``, image);
     if (problem === undefined) return [];
     const origin = { node, config: [path], spec: [['nodes', node.name, 'kubernetes'], ['kubernetes']] };
     const where = documentPosition(cluster, node, { kind }, [['image']]);
@@ -60,7 +61,7 @@ function checkNode(cluster: ConfiguredCluster, node: NodeSpec): readonly Finding
 }
 
 /** Mirrors Talos' `ValidateKubernetesImageTag`, which only a running node calls. `talosctl validate` misses these errors. */
-function problemOf(node: NodeSpec, whose: string, image: string): Problem | undefined {
+function problemOf(cluster: ConfiguredCluster, node: NodeSpec, whose: string, image: string): Problem | undefined {
   const tag = /.*:v([^@]*)/s.exec(image)?.[1];
   // Another rule reports problems with the version in the `kubernetes` key.
   if (tag === node.kubernetes.replace(/^v/, '')) return undefined;
@@ -84,7 +85,7 @@ function problemOf(node: NodeSpec, whose: string, image: string): Problem | unde
   if (compareVersions(version, node.kubernetes) === 0) return undefined;
   return {
     ...byRule('kubernetes-image-differs'),
-    message: `the image of ${whose} is v${tag}, but \`kubernetes\` is ${node.kubernetes}: the image takes precedence`,
+    message: `the image of ${whose} is v${tag}, but ${keyOfNode(cluster, node, 'kubernetes')} is ${node.kubernetes}: the image takes precedence`,
     hint,
   };
 }

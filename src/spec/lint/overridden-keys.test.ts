@@ -29,6 +29,7 @@ describe.each(['v1.13.9', 'v1.14.1'])('on Talos %s', (talos) => {
     ['notice', 'labels.rack', 'labels: { rack: a }', '{ machine: { nodeLabels: { rack: b } } }'],
     ['notice', 'nameservers', 'network: { nameservers: [9.9.9.9] }', document('ResolverConfig', '$patch: delete')],
     ['notice', 'volumes.data', VOLUME, sized('30GiB')],
+    ['notice', 'hardware', 'hardware: [mayastor]', '{ machine: { sysctls: { vm.nr_hugepages: "512" } } }'],
   ])('a %s names `%s` and the patch that disagrees: %s %s', async (severity, key, keys, patch) => {
     const variations = [`talos: ${talos}`, keys, `patches: [${patch}]`];
     const lines = variedFile(...variations).split('\n');
@@ -43,11 +44,49 @@ describe.each(['v1.13.9', 'v1.14.1'])('on Talos %s', (talos) => {
   });
 
   test.each([
+    ['hostname-in-patch', 'nodes.cp', '{ machine: { network: { hostname: other } } }'],
+    ['installer-tag-differs', 'talos', '{ machine: { install: { image: "ghcr.io/siderolabs/installer:v1.13.2" } } }'],
+    [
+      'kubernetes-image-differs',
+      'kubernetes',
+      '{ machine: { kubelet: { image: "ghcr.io/siderolabs/kubelet:v1.33.1" } } }',
+    ],
+    ['endpoint-differs', 'endpoint', '{ cluster: { controlPlane: { endpoint: "https://10.0.4.9:6443" } } }'],
+  ])('%s names the place of `%s`, and points at the patch', async (rule, key, patch) => {
+    const variations = [`talos: ${talos}`, 'w: null', `patches: [${patch}]`];
+    const lines = variedFile(...variations).split('\n');
+
+    const finding = (await checked(...variations)).find((one) => one.rule === rule);
+
+    const [, line] = new RegExp(`\`${key}\` \\(\\S*cluster.yaml:(\\d+)\\)`).exec(finding?.message ?? '') ?? [];
+    expect(lines[Number(line) - 1]).toContain(`${key.split('.').at(-1)}:`);
+    expect(finding?.where?.line).toBeGreaterThan(lines.indexOf('patches:'));
+  });
+
+  test('a patch that replaces a link without one of its routes is a notice', async () => {
+    const link = 'name: eth1, addresses: [10.9.0.2/24], routes: [{ network: 10.8.0.0/16, gateway: 10.9.0.1 }]';
+    const deletion = document('LinkConfig', 'name: eth1, $patch: delete');
+    const anew = (routes: string) =>
+      document('LinkConfig', `name: eth1, addresses: [{ address: 10.9.0.2/24 }], routes: [${routes}]`);
+    const found = (routes: string) =>
+      conflicts(`talos: ${talos}`, `w: { links: [{ ${link} }], patches: [${deletion}, ${anew(routes)}] }`);
+
+    expect(await found('{ destination: 10.8.0.0/16, gateway: 10.9.0.7 }')).toMatchObject([
+      { severity: 'notice', message: expect.stringMatching(/overrides the route to 10.8.0.0\/16, which `links` \(/) },
+    ]);
+    expect(await found('{ destination: 10.8.0.0/16, gateway: 10.9.0.1 }')).toEqual([]);
+  });
+
+  test.each([
     ['repeats the disk', 'w: { patches: [{ machine: { install: { diskSelector: { serial: S2 } } } }] }'],
     ['repeats a key', 'scheduling: true, patches: [{ cluster: { allowSchedulingOnControlPlanes: true } }]'],
     ['repeats a size in other words', `${VOLUME}, patches: [${sized('20480MiB')}]`],
     ['spells the endpoint out', 'patches: [{ cluster: { controlPlane: { endpoint: "https://10.0.4.101:6443/" } } }]'],
     ['changes a default', 'patches: [{ cluster: { network: { cni: { name: none } } } }]'],
+    [
+      'repeats a sysctl of a profile',
+      'hardware: [mayastor], patches: [{ machine: { sysctls: { vm.nr_hugepages: "1024" } } }]',
+    ],
     ['adds to a key', 'certSANs: [a.test], patches: [{ machine: { certSANs: [b.test] } }]'],
     [
       'is taken back by a later one',
@@ -67,6 +106,16 @@ test('the finding says which of the two wins', async () => {
 
   expect((await conflicts('talos: v1.13.9', patch))[0]?.hint).toMatch(/^The key wins/);
   expect((await conflicts('talos: v1.14.1', patch))[0]?.hint).toMatch(/^The patch wins/);
+});
+
+test.each([
+  ['v1.13.9', '{ machine: { sysctls: { vm.nr_hugepages: "512" } } }', /^The patch wins/],
+  ['v1.14.1', '{ machine: { sysctls: { vm.nr_hugepages: "512" } } }', /^The key wins/],
+  ['v1.14.1', document('SysctlConfig', 'params: { vm.nr_hugepages: "512" }'), /^The patch wins/],
+])('on Talos %s, the finding on `hardware` and the patch %s names the winner', async (talos, patch, winner) => {
+  const [finding] = await conflicts(`talos: ${talos}, hardware: [mayastor], patches: [${patch}]`);
+
+  expect(finding?.hint).toMatch(winner);
 });
 
 test('a taint that a patch brings back is reported at that patch', async () => {

@@ -7,10 +7,10 @@ import type { SourcePosition } from '../../base/errors.ts';
 import { optional } from '../../base/record.ts';
 import type { ConfigHistory, EffectiveConfig } from '../../talos/effective/effective-config.ts';
 import type { Finding } from '../finding.ts';
-import type { NodeSpec } from '../model.ts';
-import { valueAt, type PatchDocument } from '../patch-facts.ts';
+import type { Cluster, NodeSpec, Patch } from '../model.ts';
+import { factsOf, valueAt, type PatchDocument } from '../patch-facts.ts';
 import type { Path } from '../tree.ts';
-import { keysOf, type PatchableKey } from './patchable-keys.ts';
+import { keysOf, type PatchableKey, type PatchableValue } from './patchable-keys.ts';
 import { firstSourcePosition, type ConfigRule, type ConfiguredCluster } from './rule.ts';
 
 export const overriddenKeysRule: ConfigRule = {
@@ -21,6 +21,36 @@ export const overriddenKeysRule: ConfigRule = {
 /** Names a key with its place, for a finding that points at a patch. */
 export function keyAt(name: string, where: SourcePosition | undefined): string {
   return where === undefined ? `\`${name}\`` : `\`${name}\` (${where.file}:${where.line})`;
+}
+
+/** Names the node's own key, or else that of the cluster, with its place. */
+export function keyOfNode(cluster: Cluster, node: NodeSpec, name: string): string {
+  return keyAt(name, firstSourcePosition(cluster, ['nodes', node.name, name], [name]));
+}
+
+/** The place in the patch that has given the node this value. Undefined if the value is that of the file's keys or of Talos. */
+export function patchThatSets(
+  node: NodeSpec,
+  config: EffectiveConfig | undefined,
+  value: PatchableValue,
+): SourcePosition | undefined {
+  const history = config?.history;
+  if (config === undefined || history === undefined) return undefined;
+  if (isDeepStrictEqual(value.read(history.after(0)), value.read(config))) return undefined;
+
+  const patch = lastChange({ node, config, history }, value);
+
+  return patch && (lastField(factsOf(patch).documents, value)?.where ?? patch.origin.where);
+}
+
+/** The last patch before which the value was another one than it is in the end. */
+function lastChange(
+  { node, config, history }: Omit<PatchedNode, 'documents'>,
+  { read }: PatchableValue,
+): Patch | undefined {
+  const given = read(config);
+
+  return node.patches.findLast((_, index) => !isDeepStrictEqual(read(history.after(index)), given));
 }
 
 interface PatchedNode {
@@ -65,7 +95,7 @@ function patchWins(patched: PatchedNode, key: PatchableKey, title: string): Conf
   const isKept = (values: readonly string[]): boolean => wanted.every((value) => values.includes(value));
   if (isKept(given)) return undefined;
 
-  const patch = node.patches.findLast((_, index) => !isDeepStrictEqual(key.read(history.after(index)), given));
+  const patch = lastChange(patched, key);
   // Patches are parsed once for all nodes, so a document may belong to another node's copy of this one.
   const documents = patched.documents.filter((one) => isDeepStrictEqual(one.patch.origin.where, patch?.origin.where));
   const field = lastField(documents, key);
@@ -99,7 +129,7 @@ interface Field {
 }
 
 /** The last place at which one of the documents has a field of the key. */
-function lastField(documents: readonly PatchDocument[], { fields }: PatchableKey): Field | undefined {
+function lastField(documents: readonly PatchDocument[], { fields }: PatchableValue): Field | undefined {
   for (const document of documents.toReversed()) {
     for (const [kind, ...path] of fields) {
       const value = document.kind === kind ? valueAt(document.value, ...path) : undefined;

@@ -1,8 +1,11 @@
 /** The keys of the cluster file that a patch can contradict, each with the way to read it back from a machine config. */
 import { isDeepStrictEqual } from 'node:util';
-import { isRecord, mapAt, textAt, textsAt, valueAt } from '../../talos/effective/accessors.ts';
+import { findHardware, sysctlsOf } from '../../catalog/hardware/hardware.ts';
+import { isAtLeastMinor } from '../../catalog/version.ts';
+import { isRecord, listAt, mapAt, textAt, textsAt, valueAt } from '../../talos/effective/accessors.ts';
 import { documentsOf, type ConfigDocuments } from '../../talos/effective/documents.ts';
 import type { ConfigHistory, EffectiveConfig } from '../../talos/effective/effective-config.ts';
+import type { EffectiveRoute } from '../../talos/effective/entries.ts';
 import { ipOf } from '../../talos/effective/links.ts';
 import { wantedIp, type Cluster, type NodeSpec } from '../model.ts';
 import { parseSize } from '../size.ts';
@@ -33,6 +36,8 @@ export function keysOf(cluster: Cluster, node: NodeSpec, history: ConfigHistory)
   return [
     ...installKeys(node),
     ...networkKeys(node),
+    ...routeKeys(node),
+    ...hardwareKeys(node),
     ...registrationKeys(node),
     ...(node.role === 'controlplane' ? CONTROL_PLANE_KEYS : []),
     ...CLUSTER_KEYS,
@@ -84,12 +89,30 @@ function toggle(
   };
 }
 
+/** How a config has a value, and where a patch can set it. */
+export type PatchableValue = Pick<PatchableKey, 'read' | 'fields'>;
+
+export const CNI_VALUE: PatchableValue = {
+  read: ({ kubernetes: { cni } }) => (cni.kind === 'custom' ? cni.urls : [cni.kind]),
+  fields: [legacy('cluster.network.cni.name'), legacy('cluster.network.cni'), ['KubeFlannelCNIConfig']],
+};
+
+export const INSTALL_DISK_VALUE: PatchableValue = {
+  read: installDiskOf,
+  fields: [
+    ['UnattendedInstallConfig', 'provisioning', 'diskSelector'],
+    legacy('machine.install.diskSelector'),
+    legacy('machine.install.disk'),
+  ],
+};
+
+const LINK_FIELDS = [legacy('machine.network.interfaces'), ['LinkConfig'], ['VLANConfig'], ['BondConfig']];
+
 const CONTROL_PLANE_KEYS: readonly PatchableKey[] = [
   {
     ...top('network.cni'),
     isVital: true,
-    read: ({ kubernetes: { cni } }) => (cni.kind === 'custom' ? cni.urls : [cni.kind]),
-    fields: [legacy('cluster.network.cni.name'), legacy('cluster.network.cni'), ['KubeFlannelCNIConfig']],
+    ...CNI_VALUE,
     // `none` only turns flannel off, which custom manifests do too.
     isIgnored: ({ value }, { kubernetes: { cni } }) =>
       typeof value === 'string' && value !== '' && (value === 'flannel') !== (cni.kind === 'flannel'),
@@ -174,12 +197,7 @@ function installKeys(node: NodeSpec): readonly PatchableKey[] {
       name: 'install.disk',
       written: [...own(node, 'install', 'disk').written, ...own(node, 'install', 'device').written],
       isVital: true,
-      read: installDiskOf,
-      fields: [
-        ['UnattendedInstallConfig', 'provisioning', 'diskSelector'],
-        legacy('machine.install.diskSelector'),
-        legacy('machine.install.disk'),
-      ],
+      ...INSTALL_DISK_VALUE,
       isRepeatedBy: isInstallDisk,
       // Talos prefers a selector to a path.
       isIgnored: ({ value }, { install }) => typeof value === 'string' && value !== '' && install.kind === 'selector',
@@ -222,7 +240,6 @@ function wipesDisk(config: EffectiveConfig): boolean {
 }
 
 function networkKeys(node: NodeSpec): readonly PatchableKey[] {
-  const linkFields = [legacy('machine.network.interfaces'), ['LinkConfig'], ['VLANConfig'], ['BondConfig']];
   const further = node.links
     .flatMap((link) => [link, ...link.vlans].flatMap((one) => textsAt(one, 'addresses')))
     .filter((cidr) => ipOf(cidr) !== wantedIp(node));
@@ -252,9 +269,65 @@ function networkKeys(node: NodeSpec): readonly PatchableKey[] {
       isVital: true,
       part: `the address ${cidr}`,
       read: ({ links }) => (links.some(({ addresses }) => addresses.includes(cidr)) ? [cidr] : []),
-      fields: linkFields,
+      fields: LINK_FIELDS,
     })),
   ];
+}
+
+/** `overridden-network.ts` reports the default route of a node that has a `gateway`. */
+function routeKeys(node: NodeSpec): readonly PatchableKey[] {
+  const routes = node.links.flatMap((link) => [link, ...link.vlans]).flatMap((link) => listAt(link, 'routes'));
+
+  return routes.flatMap((route): readonly PatchableKey[] => {
+    const destination = destinationOf(textAt(route, 'destination') ?? textAt(route, 'network'));
+    const gateway = textAt(route, 'gateway');
+    if (destination === undefined && node.gateway !== undefined) return [];
+
+    const part = `the ${destination === undefined ? 'default route' : `route to ${destination}`}`;
+    const isSame = (one: EffectiveRoute): boolean =>
+      destinationOf(one.network) === destination && one.gateway === gateway;
+
+    return [
+      {
+        ...own(node, 'links'),
+        ...(destination === undefined && { isVital: true }),
+        part,
+        read: ({ links }) => (links.some((link) => link.routes.some(isSame)) ? [part] : []),
+        fields: LINK_FIELDS,
+      },
+    ];
+  });
+}
+
+/** Undefined for the default route. */
+function destinationOf(network: string | undefined): string | undefined {
+  return network === undefined || ['', '0.0.0.0/0', '::/0'].includes(network) ? undefined : network;
+}
+
+/** The configs that the rules read are rendered without the image's sysctls, so a profile's value holds unless the config has another. */
+function hardwareKeys(node: NodeSpec): readonly PatchableKey[] {
+  return node.hardware.flatMap((name) => {
+    const found = findHardware(name);
+    const sysctls = found.kind === 'exact' ? sysctlsOf(found.profile, node.talos) : {};
+
+    return Object.entries(sysctls).map(([sysctl, value]): PatchableKey => {
+      const [inField, inDocument] = [
+        [...legacy('machine.sysctls'), sysctl],
+        ['SysctlConfig', 'params', sysctl],
+      ];
+      // From Talos 1.14 on, the profile's value is in the document, which Talos prefers to the field.
+      const counted = fromFields(...(isAtLeastMinor(node.talos, '1.14') ? [inDocument] : [inField]));
+      const valueIn = (config: EffectiveConfig): string => counted.read(config)[0] ?? value;
+
+      return {
+        ...own(node, 'hardware'),
+        part: `the sysctl \`${sysctl}\` of ${name}`,
+        read: (config) => [valueIn(config)],
+        fields: [inField, inDocument],
+        isIgnored: (field, config) => String(field.value) !== valueIn(config),
+      };
+    });
+  });
 }
 
 function registrationKeys(node: NodeSpec): readonly PatchableKey[] {
@@ -272,7 +345,7 @@ function registrationKeys(node: NodeSpec): readonly PatchableKey[] {
 }
 
 /** The keys whose settings are compared one by one, as they were rendered. */
-const KEYS_OF_MANY_SETTINGS = new Set(['features', 'volumes', 'hardware', 'rebootMode']);
+const KEYS_OF_MANY_SETTINGS = new Set(['features', 'volumes', 'rebootMode']);
 
 function settingKeys(cluster: Cluster, node: NodeSpec, { settings }: ConfigHistory): readonly PatchableKey[] {
   const patched = node.patches.map(({ text }) => text).join('\n');
