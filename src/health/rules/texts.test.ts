@@ -112,6 +112,11 @@ const MESSAGES: Readonly<Record<string, readonly (readonly [rule: string, messag
     ['address-overlap', 'service[etcd](Waiting): Waiting for etcd spec'],
     ['dns-fails', 'error serving dns request {"error": "read udp 192.168.7.2:4711->1.1.1.1:53: i/o timeout"}'],
     ['proxy-between-nodes', 'failed to sign API server CSR: Error while dialing: failed to do connect handshake'],
+    ['kubeconfig-missing', 'The connection to the server localhost:8080 was refused - did you specify the right host?'],
+    [
+      'kubeconfig-missing',
+      'Get "http://localhost:8080/api?timeout=32s": dial tcp 127.0.0.1:8080: connect: connection refused',
+    ],
     ['metrics-unavailable', 'error: Metrics API not available'],
     ['metrics-unavailable', '"Failed to scrape node" err="x509: certificate signed by unknown authority"'],
     [

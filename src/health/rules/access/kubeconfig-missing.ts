@@ -8,7 +8,10 @@ export const kubeconfigMissing: Rule = {
   why: 'Without a kubeconfig that has a current context, they call localhost:8080.',
   remedy: ['Once the cluster runs, run ', conditional('ichor kubeconfig'), ', and check `KUBECONFIG`.'],
   texts: {
-    other: ['Kubernetes cluster unreachable … localhost:8080'],
-    assumed: ['The connection to the server localhost:8080 was refused', 'localhost:8080/api?timeout'],
+    other: [
+      'Kubernetes cluster unreachable … localhost:8080',
+      'The connection to the server localhost:8080 was refused',
+      'localhost:8080/api?timeout',
+    ],
   },
 };

@@ -24,8 +24,7 @@ export const dnsFails: Rule = {
     '.',
   ],
   texts: {
-    talos: ['lookup … server misbehaving', 'lookup … i/o timeout'],
-    other: ['error serving dns request … i/o timeout'],
+    talos: ['lookup … server misbehaving', 'lookup … i/o timeout', 'error serving dns request … i/o timeout'],
   },
   find: onNodes(
     ({ dnsError, resolvers }) =>

@@ -12,5 +12,5 @@ export const proxyBetweenNodes: Rule = {
     conditional('ichor apply'),
     '.',
   ],
-  texts: { other: ['failed to sign API server CSR … failed to do connect handshake'] },
+  texts: { talos: ['failed to sign API server CSR … failed to do connect handshake'] },
 };
