@@ -277,7 +277,9 @@ export const OUTPUTS = {
   'image list': z.looseObject({
     nodes: z.array(z.looseObject({ ...image, extensions: texts, kernelArgs: texts, installer: text })),
   }),
-  'image explain': z.looseObject({ nodes: z.array(z.looseObject({ node: text, schematicId: text })) }),
+  'image explain': z.looseObject({
+    nodes: z.array(z.looseObject({ node: text, schematicId: text, imager: text.optional() })),
+  }),
   'image urls': z.looseObject({ nodes: z.array(z.looseObject({ ...image, urls: z.record(text, text) })) }),
   'image schematic': z.looseObject({
     schematics: z.array(z.looseObject({ id: text, nodes: texts, schematic: text.optional() })),

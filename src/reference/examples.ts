@@ -138,7 +138,10 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
     ['ichor explain cp-1 machine.install.image', 'Show which layer set a value of a machine config'],
   ],
   'image list': [['ichor image list', 'List the image of every node']],
-  'image explain': [['ichor image explain --node w-1', 'Show why each extension is in the image of w-1']],
+  'image explain': [
+    ['ichor image explain --node w-1', 'Show why each extension is in the image of w-1'],
+    ['ichor image explain --node w-1 --imager', 'Print the command that builds its installer'],
+  ],
   'image urls': [['ichor image urls --node cp-1', 'Print the installer, ISO and PXE URLs of cp-1']],
   'image schematic': [['ichor image schematic --node w-1', 'Print the schematic of w-1']],
   'image id': [['ichor image id schematic.yaml', 'Compute the id of a schematic']],

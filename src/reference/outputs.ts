@@ -44,7 +44,8 @@ const OUTPUT_SUMMARIES: Readonly<Record<string, string>> = {
   'secrets import': 'The file that was written.',
   'secrets check': 'The findings, and what was searched.',
   'image list': 'The image of each node.',
-  'image explain': 'The components of each image, and the settings that require them.',
+  'image explain':
+    'The components of each image, and the settings that require them. With `--imager`, the command that builds it.',
   'image urls': 'The URLs of each image.',
   'image schematic': 'Each schematic, and the nodes that use it.',
   'image id': 'The id and the canonical form of the schematic.',

@@ -4,6 +4,7 @@
  */
 import { join } from 'node:path';
 import { createProxySelector } from '../../base/proxy.ts';
+import { IchorError } from '../../base/errors.ts';
 import { wallClock, type Clock } from '../../base/system.ts';
 import { createFactoryFetch, createWorldDialer, type Dialer } from '../../base/world.ts';
 import type { Fetch } from '../../images/http.ts';
@@ -64,6 +65,15 @@ export function realEnvironment(places: StateEnvironment): Environment {
 /** The fetch function for all outside requests. It follows the network policy, and honours `HTTPS_PROXY`, `HTTP_PROXY` and `NO_PROXY`. */
 export function webFetch({ env }: Pick<StateEnvironment, 'env'>, ca?: string): Fetch {
   return retryingFetch(proxiedFetch(createProxySelector(env), ca), wallClock);
+}
+
+/** The fetch function for Image Factory requests. Throws in a simulation that has no factory. */
+export function factoryFetchOf({ fetchImages, simulated }: Environment): Fetch {
+  if (fetchImages !== undefined) return fetchImages;
+
+  throw new IchorError('unsupported', `the simulation ${simulated} has no Image Factory`, {
+    hint: 'Start `ichor sim` again with this version of Ichor.',
+  });
 }
 
 export function simulatedEnvironment(worldFile: string, clock: Clock): Environment {

@@ -1,10 +1,10 @@
 /** Fetches the files of node images into the cache: submits the schematic, downloads and verifies. */
-import { IchorError } from '../../base/errors.ts';
 import { wallClock } from '../../base/system.ts';
 import { createAssetCache } from '../../images/cache/asset-cache.ts';
 import type { DownloadProgress } from '../../images/cache/meter.ts';
 import { comparePublished, readPublishedChecksum } from '../../images/factory/published-checksum.ts';
 import { imageOfAsset } from '../../images/node-image.ts';
+import { factoryFetchOf } from '../environment/environment.ts';
 import type { FetchImage, ServerHost } from './host.ts';
 
 export interface ImageFetcherDeps extends Pick<ServerHost, 'environment' | 'signal' | 'inform'> {
@@ -15,12 +15,9 @@ export interface ImageFetcherDeps extends Pick<ServerHost, 'environment' | 'sign
 
 export function createImageFetcher(deps: ImageFetcherDeps): FetchImage {
   const { environment, signal, inform, submit, onProgress } = deps;
-  const { fetchImages: fetch, imageFolder, simulated } = environment;
+  const { imageFolder } = environment;
   return async (cluster, node, asset) => {
-    if (fetch === undefined)
-      throw new IchorError('unsupported', `the simulation ${simulated} has no Image Factory`, {
-        hint: 'Start `ichor sim` again with this version of Ichor.',
-      });
+    const fetch = factoryFetchOf(environment);
     const url = imageOfAsset(cluster, node, asset).urls[asset];
     const cache = createAssetCache({ folder: imageFolder, fetch, clock: wallClock });
     const present = await cache.find(url);

@@ -59,6 +59,9 @@ interface ResolvedUse {
   readonly findings: readonly CatalogFinding[];
 }
 
+const OWN_EXTENSION_HINT =
+  'An extension of your own needs your own installer: `ichor image explain --imager` prints the command that builds it.';
+
 function resolve(use: ExtensionUse): ResolvedUse {
   const found = new Map<string, Extension>();
   const findings: CatalogFinding[] = [];
@@ -71,6 +74,7 @@ function resolve(use: ExtensionUse): ResolvedUse {
         rule: `extension-${lookup.kind}`,
         message: text,
         ...(lookup.kind === 'renamed' ? { hint: `Write ${lookup.extension.name}.` } : {}),
+        ...(lookup.kind === 'unknown' && use.isOwnInstaller !== true && { hint: OWN_EXTENSION_HINT }),
       });
     if (lookup.kind === 'unknown') continue;
     const { extension } = lookup;

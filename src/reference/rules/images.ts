@@ -61,7 +61,7 @@ export const IMAGE_RULES = {
   'extension-unknown': [
     'any',
     'The extension is not an official one.',
-    'Fix the name. `ichor explain extensions` lists them.',
+    'Fix the name: `ichor explain extensions` lists them. For an extension of your own, `ichor image explain --imager` prints the command that builds an installer.',
     { breaks: ['install', 'upgrade'] },
   ],
   'extension-wrong-platform': [

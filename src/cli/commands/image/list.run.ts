@@ -8,7 +8,7 @@ import { describeImageComponent } from '../../cluster/explain-term.ts';
 import { firstBootImageOf, imageOf, mediaImageOf } from '../../../images/node-image.ts';
 import { stdoutColours, print, printJson } from '../../output.ts';
 import { renderTable } from '../../terminal/table.ts';
-import type { ImageFlags } from './route.ts';
+import type { ExplainImageFlags, ImageFlags } from './route.ts';
 import { selectNodes } from '../../../app/project/cluster-file.ts';
 import { selectImages } from './select.ts';
 
@@ -49,7 +49,9 @@ export async function runList(this: IchorContext, flags: ImageFlags): Promise<vo
   print(this, renderTable(['NODE', 'IMAGE', 'SCHEMATIC', 'EXTENSIONS', 'ARGUMENTS', 'BOOTS BY', 'INSTALLER'], rows));
 }
 
-export async function runExplainImage(this: IchorContext, flags: ImageFlags): Promise<void> {
+export async function runExplainImage(this: IchorContext, flags: ExplainImageFlags): Promise<void> {
+  if (flags.imager === true) return (await import('./imager.run.ts')).printImagerCommands(this, flags);
+
   const images = await planNodeImages(this, flags);
   if (flags.output === 'json') {
     printJson(this, {

@@ -34,12 +34,29 @@ const list = buildCommand<ImageFlags, [string?], IchorContext>({
   docs: { brief: 'List each node’s schematic, extensions, kernel arguments and installer' },
 });
 
-const explain = buildCommand<ImageFlags, [string?], IchorContext>({
+export interface ExplainImageFlags extends ImageFlags {
+  readonly imager?: boolean;
+}
+
+const explain = buildCommand<ExplainImageFlags, [string?], IchorContext>({
   loader: withNodeOrFileArgument(async () => (await import('./list.run.ts')).runExplainImage),
-  parameters: { ...shared, positional: nodeOrFileArgument },
-  docs: {
-    brief: 'Show why each extension and kernel argument is in a node’s image',
+  parameters: {
+    ...shared,
+    flags: {
+      ...shared.flags,
+      imager: {
+        kind: 'boolean',
+        brief: 'Print the command of Talos’ imager that builds the installer with an extension of your own',
+        optional: true,
+        withNegated: false,
+      },
+    },
+    positional: nodeOrFileArgument,
   },
+  docs: docsOf(
+    'Show why each extension and kernel argument is in a node’s image',
+    'With --imager, it asks the Image Factory for the digests of the official extensions. It submits nothing.',
+  ),
 });
 
 const urls = buildCommand<ImageFlags, [string?], IchorContext>({
