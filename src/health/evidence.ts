@@ -302,6 +302,8 @@ export interface RunningConfig {
   readonly mirrorsWithoutApi?: readonly { readonly registry: string; readonly url: string }[];
   /** Absent in reports from earlier Ichor releases. */
   readonly nameServers?: readonly string[];
+  /** The devices of `machine.disks`. Absent if there are none. */
+  readonly userDisks?: readonly string[];
   readonly etcdQuotaBytes: number;
   /** The time of the last change, on the node's clock. Absent in reports from earlier Ichor releases. */
   readonly changedAt?: number;

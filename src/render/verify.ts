@@ -6,6 +6,7 @@ import type { SourcePosition } from '../base/errors.ts';
 import { optional } from '../base/record.ts';
 import { byRule, type RuleId } from '../reference/rules/rules.ts';
 import type { Finding } from '../spec/finding.ts';
+import type { NodeSpec } from '../spec/model.ts';
 import { createPatchReader } from '../spec/patch-facts.ts';
 import { mayBeUnfilled, unfilledFinding, findUnfilledValues } from '../spec/unfilled.ts';
 import type { Document } from '../talos/documents-text.ts';
@@ -13,6 +14,7 @@ import { pathText, type ConfigFinding } from '../talos/documents/finding.ts';
 import type { ValidationMode } from '../talos/validate/rule.ts';
 import { validateConfig, validateWritten, type Validation } from '../talos/validate/validate.ts';
 import type { RenderInput } from './layers.ts';
+import { inOlderFields } from './older-fields.ts';
 import { replay, findSourceLayer, type DocumentName, type Replay } from './provenance.ts';
 import type { RenderedNode } from './renderer.ts';
 
@@ -24,13 +26,13 @@ export function verifyNode(input: RenderInput, rendered: RenderedNode): readonly
   const places = new SourceLocator(input);
   const toFindings = findingsMaker(input, places);
   return [
-    ...toFindings([...verdict.load, ...verdict.errors], 'error', 'talos-refuses'),
+    ...toFindings([...verdict.load, ...inOlderFields(verdict.errors, node)], 'error', 'talos-refuses'),
     ...toFindings(
       verdict.warnings.filter(({ isByOlderRules }) => !isByOlderRules),
       'notice',
       'talos-warns',
     ),
-    ...toFindings(doubtsIn(verdict), 'warning', 'newer-than-ichor'),
+    ...toFindings(doubtsIn(verdict, node), 'warning', 'newer-than-ichor'),
     ...findUnfilledPlaceholders(input, rendered, places),
     ...lostSettings(input, rendered, places),
   ];
@@ -49,11 +51,12 @@ function lostSettings({ node }: RenderInput, { losses = [] }: RenderedNode, plac
 export function newerThanIchor(input: RenderInput, config: string): readonly Finding[] {
   const { talos, platform } = input.node;
   const verdict = validateConfig(config, { talos, mode: validationModeFor(platform) });
-  return findingsMaker(input, new SourceLocator(input))(doubtsIn(verdict), 'warning', 'newer-than-ichor');
+  return findingsMaker(input, new SourceLocator(input))(doubtsIn(verdict, input.node), 'warning', 'newer-than-ichor');
 }
 
-function doubtsIn({ warnings, notices }: Validation): readonly ConfigFinding[] {
-  return [...warnings.filter(({ isByOlderRules }) => isByOlderRules), ...notices];
+function doubtsIn({ warnings, notices }: Validation, node: NodeSpec): readonly ConfigFinding[] {
+  const errors = warnings.filter(({ isByOlderRules }) => isByOlderRules);
+  return [...inOlderFields(errors, node), ...notices];
 }
 
 function findingsMaker(input: RenderInput, places: SourceLocator) {

@@ -107,7 +107,7 @@ function obstacleFor(component: Component, all: readonly Component[]): Obstacle 
     if (tryParseVersion(version) === undefined) return 'it is not a release';
     const isPatch = seriesOf(version) === seriesOf(currentVersions(component).at(-1) ?? '');
     if (component.name === 'talos') return talosObstacle(version, isPatch ? [] : present);
-    return isPatch ? undefined : all.map((other) => kubernetesObstacle(version, other)).find(Boolean);
+    return isPatch ? undefined : all.map((other) => kubernetesObstacle(version, other, all)).find(Boolean);
   };
 }
 
@@ -117,13 +117,16 @@ function talosObstacle(talos: string, kubernetes: readonly string[]): string | u
   return versionAdvice(talos).find(({ severity }) => severity === 'error')?.message;
 }
 
-function kubernetesObstacle(kubernetes: string, other: Component): string | undefined {
+function kubernetesObstacle(kubernetes: string, other: Component, all: readonly Component[]): string | undefined {
   const { name, file, releases } = other;
   // `apply` upgrades Talos first, so only the file's version counts.
-  if (name === 'talos' && file !== undefined)
-    return supportsKubernetes(file, kubernetes)
-      ? undefined
-      : `Talos ${file} supports Kubernetes only up to ${kubernetesRange(file).newest}`;
+  if (name === 'talos' && file !== undefined) {
+    if (supportsKubernetes(file, kubernetes)) return undefined;
+    const { compatible = file } = findUpdate(other, all);
+    return supportsKubernetes(compatible, kubernetes)
+      ? `it needs the update to Talos ${compatible} first; run this command again after that`
+      : `Talos ${compatible} supports Kubernetes only up to ${kubernetesRange(compatible).newest}`;
+  }
   const [version] = currentVersions(other);
   if (other.nodes !== undefined || version === undefined) return undefined;
   const needed = name === 'cilium' ? ciliumNeededFor(kubernetes, version) : undefined;

@@ -87,7 +87,7 @@ export async function openCluster(options: OpenOptions = {}): Promise<OpenCluste
       const session = { ...placeOf(), bundle: await openBundle(host, cluster), command: 'ichor status' };
       return redactedResult(
         redactor,
-        withLifecycle(host, session, (lifecycle) => lifecycle.status(signal)),
+        withLifecycle(host, session, (lifecycle) => lifecycle.status(signal, { checksFileSystems: true })),
       );
     },
     async plan(operation, given) {

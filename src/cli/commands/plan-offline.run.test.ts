@@ -37,6 +37,12 @@ test('an unchanged revision gives an empty plan that lists the secrets it did no
   });
 });
 
+test.each(['text', 'markdown'])('a plan as %s does not list the fields of the secrets bundle', async (output) => {
+  const { stdout } = await ichor('plan', '--offline', '--since', 'HEAD', '-o', output);
+
+  expect(stdout).not.toContain('Not compared');
+});
+
 test('a plan for selected nodes makes no claim about the others', async () => {
   const { stdout } = await ichor('plan', '--offline', '--since', 'HEAD', '--node', 'w-1');
 

@@ -31,6 +31,7 @@ import { sampleBundle } from '../../secrets/sample-bundle.ts';
 import type { LoadResult } from '../../spec/load.ts';
 import type { Cluster } from '../../spec/model.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
+import { isBundleField } from '../../talos/settings/secret-fields.ts';
 import { exitOnErrors, requireClusterAndWarn } from '../cluster-file.ts';
 import type { IchorContext } from '../context.ts';
 import { readObservationFile } from '../observation-file.ts';
@@ -87,9 +88,10 @@ export async function runPlanOffline(context: IchorContext, flags: PlanFlags): P
   const plan = isDisruptive
     ? { ...partialPlan, findings: [...partialPlan.findings, DRAIN_UNCHECKED_NOTICE] }
     : partialPlan;
-  const places = selected.flatMap(({ name }) => redactedPaths(redactedConfig(rendered.get(name)?.config ?? '')));
-  const notCompared = [...new Set(places), ...addons.notCompared];
-  printPlan(context, flags, { cluster, selected, observation, plan, secrets: 'not compared', notCompared });
+  const configs = selected.map(({ name }) => redactedConfig(rendered.get(name)?.config ?? ''));
+  const notCompared = [...new Set(configs.flatMap((config) => redactedPaths(config))), ...addons.notCompared];
+  const ofBundle = configs.flatMap((config) => redactedPaths(config, isBundleField));
+  printPlan(context, flags, { cluster, selected, observation, plan, secrets: 'not compared', notCompared, ofBundle });
 }
 
 function validateOfflineFlags({ observation, since, out, prune }: PlanFlags): void {

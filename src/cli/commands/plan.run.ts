@@ -76,6 +76,8 @@ export interface PlanReport {
   readonly secrets: 'bundle' | 'throwaway' | 'not compared';
   /** Paths of secret fields that were not compared. */
   readonly notCompared?: readonly string[];
+  /** Those of them that come from the secrets bundle. No edit of the file changes them, so only JSON lists them. */
+  readonly ofBundle?: readonly string[];
 }
 
 /** Prints the plan, and exits with the matching code. */
@@ -89,7 +91,8 @@ export function printPlan(context: IchorContext, flags: PlanFlags, made: PlanRep
     const seen = observation.nodes.find(({ node }) => node === step.node);
     return reworded(kindOf(step).describe(step), seen && wordingsOf(cluster, seen));
   };
-  const left = notCompared === undefined || notCompared.length === 0 ? [] : [notComparedText(notCompared)];
+  const ofFile = (notCompared ?? []).filter((place) => made.ofBundle?.includes(place) !== true);
+  const left = ofFile.length === 0 ? [] : [notComparedText(ofFile)];
   if (output === 'json')
     printJson(context, { plan, images, secrets, ...(notCompared === undefined ? {} : { notCompared }) });
   else if (output === 'markdown')
@@ -99,7 +102,7 @@ export function printPlan(context: IchorContext, flags: PlanFlags, made: PlanRep
     const parts = [
       planText(context, context.process.stdout, flags, { ...made, isPartial: selected.length < cluster.nodes.length }),
       renderDisks(selected, { observation, plan, isBrief: !verbose }, colours) ?? [],
-      renderFirstBoot(selected, nodesAwaitingManualBoot(plan), colours) ?? [],
+      renderFirstBoot(selected, nodesAwaitingManualBoot(plan, observation), colours) ?? [],
       ...left,
     ].flat();
     printProse(context, parts.join('\n\n'));
@@ -140,8 +143,12 @@ function warnOfTemporarySecrets(context: IchorContext, cluster: Cluster): void {
 }
 
 /** Machines that a person must boot. Excludes the VMs that Ichor creates, since it starts those itself. */
-function nodesAwaitingManualBoot({ steps }: Plan): ReadonlySet<string> {
-  return new Set(
-    steps.flatMap(({ kind, node, waitsFor }) => (kind === 'reach-node' && waitsFor.length === 0 ? (node ?? []) : [])),
+function nodesAwaitingManualBoot({ steps }: Plan, { kubernetes }: Observation): ReadonlySet<string> {
+  const awaited = steps.flatMap(({ kind, node, waitsFor }) =>
+    kind === 'reach-node' && waitsFor.length === 0 ? (node ?? []) : [],
   );
+  // A machine that has a Node is installed, and needs no boot image.
+  const installed = kubernetes.kind === 'read' ? kubernetes.value.nodes.map(({ name }) => name) : [];
+
+  return new Set(awaited.filter((node) => !installed.includes(node)));
 }

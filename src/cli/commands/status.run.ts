@@ -99,7 +99,7 @@ async function show(
   flags: StatusFlags,
   { cluster, lifecycle, nodes, early, boots, diagnoseWithPlans }: StatusSources,
 ): Promise<number> {
-  const status = await lifecycle.status(context.signal, { isPatient: !flags.watch });
+  const status = await lifecycle.status(context.signal, { isPatient: !flags.watch, checksFileSystems: true });
   const { observation, plan, conditions, evidence } = status;
   // Planning the fixes would hold up each refresh of --watch.
   const causes = flags.watch || status.causes.length === 0 ? status.causes : await diagnoseWithPlans(evidence);

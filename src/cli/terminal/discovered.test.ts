@@ -21,3 +21,16 @@ test('each disk has a line of its own, which says what it holds', () => {
     '  hardware: intel',
   ]);
 });
+
+test('a VIP stands in the row of the machine that holds it', () => {
+  const machine = { kind: 'secure', node: 'cp-1', identity: { macs: ['00:23:24:00:00:01'] }, disks: [], hardware: [] };
+  const found = [
+    { ...machine, address: '10.0.4.10', isShared: true },
+    { ...machine, address: '10.0.4.11' },
+  ] as unknown as readonly DiscoveredMachine[];
+
+  expect(renderMachines(found).split('\n').slice(1)).toEqual([
+    expect.stringMatching(/^10.0.4.11 +secure, VIP 10.0.4.10 /),
+  ]);
+  expect(renderMachines(found.slice(0, 1))).toMatch(/^10.0.4.10 +secure, VIP /m);
+});

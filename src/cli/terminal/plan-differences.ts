@@ -11,7 +11,7 @@ import { renderOutcomes, type PlanScreen } from './plan-screen.ts';
 import { asWritten } from '../../observe/machine-config/as-written.ts';
 import { effectText } from '../../talos/settings/effect.ts';
 import { isOfImage } from '../../talos/settings/outside-config.ts';
-import { INSTALLER_IMAGE } from '../../talos/settings/rows/storage.ts';
+import { INSTALL_DISK, INSTALLER_IMAGE } from '../../talos/settings/rows/storage.ts';
 
 /** Paragraphs about differences that this plan leaves in place. */
 export function renderPending(screen: PlanScreen): readonly string[] {
@@ -88,10 +88,10 @@ function foundSettings(screen: PlanScreen): readonly string[] {
   return found[0] === undefined ? [] : [[`No drift: ${found[0].why}.`, ...lists].join('\n')];
 }
 
-/** Describes differences that have no effect. Only `--verbose` shows the stale installer of an upgrade by talosctl, and taints that the Node has. */
+/** Describes differences that have no effect. Only `--verbose` shows a stale installer or install disk, and taints that the Node has. */
 function inertDifferences(screen: PlanScreen): readonly string[] {
   const isOfUpgrade = ({ why, differences }: NodeDifference): boolean =>
-    why === INSTALL_ONLY && differences.every(INSTALLER_IMAGE.is);
+    why === INSTALL_ONLY && differences.every((one) => INSTALLER_IMAGE.is(one) || INSTALL_DISK.has(one));
   const inert = screen.plan.differences.filter(
     (one) => one.isInert === true && (screen.isVerbose === true || !(isOfUpgrade(one) || one.why === TAINTS_IN_EFFECT)),
   );

@@ -17,6 +17,7 @@ import { CHEAP_SOURCES } from '../sources.ts';
 import { readSystemWorkloads } from './system-workloads.ts';
 import { readNodeState, type NodeReading } from './node-state.ts';
 import { readSpotChecks, spotCheckedNodes, withOtherNameServers } from './spot-checks.ts';
+import { readShutdowns } from './shutdowns.ts';
 import { volumeId } from '../conditions/volumes-ready.ts';
 import { formerAddress } from '../../observe/facts/node-moves.ts';
 import { mediaOf } from '../../catalog/boot.ts';
@@ -34,6 +35,8 @@ export interface ObservedState extends Pick<
 > {
   readonly observation: Observation;
   readonly upkeep?: Upkeep | undefined;
+  /** Also looks for file systems that the kernel has shut down, which costs the kernel log of each node. */
+  readonly checksFileSystems?: boolean | undefined;
 }
 
 type Reading = Omit<NodeReading, 'session'> & { readonly now: number };
@@ -41,7 +44,7 @@ type Reading = Omit<NodeReading, 'session'> & { readonly now: number };
 /** Continues past failed reads, and lists them under `unread`. */
 export async function gatherBasics(
   input: HealthInput,
-  { observation, upkeep, ...observed }: ObservedState,
+  { observation, upkeep, checksFileSystems = false, ...observed }: ObservedState,
 ): Promise<Evidence> {
   const { cluster, signal } = input;
   const unread = [...(cluster.running?.unread ?? [])];
@@ -60,7 +63,10 @@ export async function gatherBasics(
     if (seen === undefined) return [];
     const methods = powerMethodReports(seen).filter(({ method }) => method !== 'proxmox');
     const miswired = whyMiswired({ spec, specs: cluster.nodes, observation }, methods)?.message;
-    const state = await readNode(node, readingOf(spec.name), sampled.includes(node));
+    const [state, shutdowns] = await Promise.all([
+      readNode(node, readingOf(spec.name), sampled.includes(node)),
+      checksFileSystems && readShutdowns(node, readingOf(spec.name)),
+    ]);
     return [
       {
         ...baseNodeEvidence(spec, seen, input.images.get(spec.name)),
@@ -68,6 +74,7 @@ export async function gatherBasics(
         conflict,
         miswired,
         ...state,
+        ...shutdowns,
       },
     ];
   });

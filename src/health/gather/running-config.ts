@@ -8,7 +8,15 @@ import { textAt } from '../../talos/effective/accessors.ts';
 import type { RunningConfig } from '../evidence.ts';
 
 export function runningConfig(text: string): RunningConfig {
-  const { links, vips, kubernetes, firewall, registries, nameservers } = effectiveConfig(configValues(text) ?? []);
+  const {
+    links,
+    vips,
+    kubernetes,
+    firewall,
+    registries,
+    nameservers,
+    userDisks = [],
+  } = effectiveConfig(configValues(text) ?? []);
   const mirrorsWithoutApi = registries.mirrors.flatMap(({ registry, withoutApi = [] }) =>
     withoutApi.map((url) => ({ registry, url })),
   );
@@ -27,6 +35,7 @@ export function runningConfig(text: string): RunningConfig {
     mirrors: registries.mirrors.flatMap(({ endpoints }) => endpoints),
     ...(mirrorsWithoutApi.length > 0 && { mirrorsWithoutApi }),
     nameServers: nameservers,
+    ...(userDisks.length > 0 && { userDisks }),
     etcdQuotaBytes: quotaOf(text),
   };
 }

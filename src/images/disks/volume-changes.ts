@@ -116,7 +116,7 @@ function planVolumeChange(now: PresentVolume, want: WantedVolume, node: VolumeOw
 }
 
 /** Allows a tolerance of 0.1 % for alignment and relative sizes. */
-function isClearlyAbove(sizeBytes: bigint, limit: bigint): boolean {
+export function isClearlyAbove(sizeBytes: bigint, limit: bigint): boolean {
   return sizeBytes > limit + limit / 1000n;
 }
 

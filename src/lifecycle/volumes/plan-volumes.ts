@@ -48,6 +48,7 @@ import {
   planErasures,
   withoutDisk,
 } from './new-volumes.ts';
+import { shrinkFindings } from './shrink.ts';
 import { freeingSteps, volumeWork, type VolumeWork } from './volume-work.ts';
 import { isWholeDocument } from '../../talos/settings/setting.ts';
 
@@ -133,6 +134,7 @@ function planRunningNodeVolumes(work: VolumeWork, declared: readonly DeclaredVol
   const kept = planRemovals(work, except(waiting, replaced), refused.length + held.length > 0);
   return [
     ...locked,
+    ...recreated.flatMap((need) => shrinkFindings(work.node, need)),
     ...[...diskless].map(([need, why]) => noDiskFinding(work, need, why)),
     ...[...ambiguous].map(([need, why]) => ambiguousDiskFinding(work, need, why)),
     ...[...lackingSpace].map(([need, why]) => noRoomFinding(work, need, why)),

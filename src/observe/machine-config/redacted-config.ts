@@ -102,14 +102,21 @@ function mapValues(place: ValuePlace, value: unknown, replace: Replace): unknown
 }
 
 /** The redacted paths, which cannot be compared, such as `machine.token`. All entries of a list share one path. */
-export function redactedPaths(config: string): readonly string[] {
+export function redactedPaths(
+  config: string,
+  isListed: (kind: string, keys: readonly string[]) => boolean = () => true,
+): readonly string[] {
   const places = new Set<string>();
-  const walk = (name: string, keys: readonly string[], value: unknown): void => {
-    if (value === SECRET) places.add([name, keys.join('.')].filter((part) => part !== '').join(' '));
-    else if (Array.isArray(value)) for (const item of value) walk(name, keys, item);
-    else if (isRecord(value)) for (const [key, inner] of Object.entries(value)) walk(name, [...keys, key], inner);
-  };
-  for (const [name, document] of parseConfig(config)) walk(name === 'v1alpha1' ? '' : name, [], document);
+  for (const [name, document] of parseConfig(config)) {
+    const kind = String(fieldsOf(document)['kind'] ?? 'v1alpha1');
+    const prefix = name === 'v1alpha1' ? '' : `${name} `;
+    const walk = (keys: readonly string[], value: unknown): void => {
+      if (value === SECRET && isListed(kind, keys)) places.add(`${prefix}${keys.join('.')}`.trim());
+      else if (Array.isArray(value)) for (const item of value) walk(keys, item);
+      else if (isRecord(value)) for (const [key, inner] of Object.entries(value)) walk([...keys, key], inner);
+    };
+    walk([], document);
+  }
   return [...places];
 }
 

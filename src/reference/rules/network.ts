@@ -146,7 +146,7 @@ export const NETWORK_RULES = {
     "Follow the finding's hint.",
   ],
   'kubeprism-off': [
-    'warning',
+    'warning or notice',
     'Without kube-proxy and KubePrism, the CNI has no stable address for the Kubernetes API.',
     'Leave KubePrism on.',
     { breaks: ['bootstrap'] },

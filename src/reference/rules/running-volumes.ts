@@ -9,6 +9,12 @@ export const RUNNING_VOLUME_RULES = {
     'Restore the order of the list, or select the disk by its link.',
     'in-plan',
   ],
+  'volume-shrinks': [
+    'warning',
+    'The cluster file makes a volume smaller than it is. Talos cannot shrink a partition, so the volume must be erased and recreated.',
+    'To keep the data, write the size that the finding names.',
+    'in-plan',
+  ],
   'volume-on-other-disk': [
     'warning',
     'A volume is on a disk that its `disk` selector does not match. Ichor does not move the volume.',

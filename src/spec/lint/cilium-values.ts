@@ -87,6 +87,15 @@ function fatal(problem: ValuesProblem | false): ValuesProblem | false {
   return problem && { ...problem, certain: 'always' };
 }
 
+/** True if the values give the agents an address of the API that needs neither KubePrism nor a Service. */
+export function namesApiAddress(values: Fields): boolean {
+  const urls = valueAtDottedPath(values, 'k8s.apiServerURLs');
+
+  return [urls ?? [], values['k8sServiceHost'] ?? []]
+    .flat()
+    .some((address) => address !== '' && !/localhost|127\.0\.0\.1/.test(String(address)));
+}
+
 function apiAddressProblems({ cluster, kubernetes, values }: ValuesContext): OptionalProblems {
   const own = !kubernetes.kubeProxy && cluster.network.kubePrism.enabled ? cluster.network.kubePrism.port : undefined;
   const host = String(values['k8sServiceHost'] ?? (own === undefined ? '' : 'localhost'));
@@ -102,7 +111,7 @@ function apiAddressProblems({ cluster, kubernetes, values }: ValuesContext): Opt
       host !== '' &&
         badValueProblem('k8sServiceHostRef', 'cannot be combined with `k8sServiceHost`', 'Write `k8sServiceHost: ""`.'),
     ];
-  if (host === 'auto') return [];
+  if (host === 'auto' || (host === '' && namesApiAddress(values))) return [];
   if (host === '' || kubernetes.services.some((range) => isInside(host, range)))
     return kubernetes.kubeProxy
       ? []

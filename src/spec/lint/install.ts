@@ -222,6 +222,9 @@ function checkKernelArguments(cluster: ConfiguredCluster, node: NodeSpec, docume
   const host = cluster.configOf(node)?.host;
   if (host?.hasInstallArguments === false) return [];
   const isForGrub = host?.usesImageArguments === false;
+  // Beside this document, Talos refuses the field, and that error has the same advice.
+  const documents = cluster.configOf(node)?.documents?.() ?? [];
+  if (isForGrub && documents.some(({ kind }) => kind === 'UnattendedInstallConfig')) return [];
   const message = isForGrub
     ? 'kernel arguments in `machine.install.extraKernelArgs` apply only with GRUB: a machine installed with UEFI boots with the command line of the image'
     : `kernel arguments in \`machine.install.extraKernelArgs\` are refused by Talos ${node.talos}: it boots with the command line of the image`;

@@ -1,13 +1,16 @@
 /** Checks the effective network config for settings that would disconnect a node or put it on the wrong network. */
 import { isContainer } from '../../catalog/platforms.ts';
 import { byRule } from '../../reference/rules/rules.ts';
+import { textsAt } from '../../talos/effective/accessors.ts';
 import type { EffectiveConfig } from '../../talos/effective/effective-config.ts';
 import { describeLink, ipOf, type EffectiveLink } from '../../talos/effective/links.ts';
+import { cniRelease, cniWants, isInGit } from '../bootstrap/roles.ts';
 import type { Finding } from '../finding.ts';
 import { isInside, overlaps, parseCidr } from '../ip.ts';
 import { linkNamingOf } from '../link-naming.ts';
 import { controlPlanes, wantedIp, type NodeSpec } from '../model.ts';
 import { featuresOf } from '../node-features.ts';
+import { namesApiAddress } from './cilium-values.ts';
 import { missingProxySeverity } from './cni.ts';
 import { CGNAT } from './endpoint.ts';
 import { kernelArgumentOrigin, kernelArgumentsOf } from './kernel-arguments.ts';
@@ -90,7 +93,8 @@ function checkStaticBesideDhcp(
 }
 
 /** Reports links that are configured with neither an address nor DHCP. Configuring a link at all turns off its default DHCP. */
-function checkBareLinks(cluster: ConfiguredCluster, node: NodeSpec, { links }: EffectiveConfig): readonly Finding[] {
+function checkBareLinks(cluster: ConfiguredCluster, node: NodeSpec, config: EffectiveConfig): readonly Finding[] {
+  const { links } = config;
   const reached = links.filter((link) => !link.isVirtual && (link.dhcp || link.addresses.length > 0));
   const hasBootAddress =
     kernelArgumentsOf(cluster, node).some((argument) => argument.startsWith('ip=')) ||
@@ -117,7 +121,8 @@ function checkBareLinks(cluster: ConfiguredCluster, node: NodeSpec, { links }: E
         (link.names.includes(parent) || (parent === '' && link.names.length === 0)),
     );
     if (!isBare || what === '' || isUnderVlan) return [];
-    // Trunks, ports and spare cards have an MTU and need no address.
+    if (link.vips.length === 0 && isPort(link, config)) return [];
+    // Trunks and spare cards have an MTU and need no address.
     const isSecondary = isReached && link.vips.length === 0;
     if (node.platform !== 'metal')
       return findingAtLink(cluster, node, link, {
@@ -139,6 +144,17 @@ function checkBareLinks(cluster: ConfiguredCluster, node: NodeSpec, { links }: E
       }),
     ];
   });
+}
+
+/** True if a bond or a bridge takes the link. */
+function isPort({ selector, names }: EffectiveLink, { links, documents }: EffectiveConfig): boolean {
+  const groups = (documents?.() ?? []).filter(({ kind }) => kind === 'BondConfig' || kind === 'BridgeConfig');
+  const ports = [
+    ...groups.flatMap((group) => textsAt(group, 'links')),
+    ...links.flatMap(({ portMacs = [], portNames = [] }) => [...portMacs, ...portNames]),
+  ];
+
+  return [...names, ...(selector.kind === 'mac' ? [selector.mac] : [])].some((name) => ports.includes(name));
 }
 
 /** etcd elects the owner of a layer-2 VIP. On a worker, Talos rejects a VIP in `interfaces`, and a VIP document waits for etcd forever. */
@@ -338,14 +354,20 @@ function checkKubeProxy(cluster: ConfiguredCluster): readonly Finding[] {
       ),
     ];
   }
-  if (kubernetes.kubePrism) return [];
-  const message =
-    'without kube-proxy the CNI needs an API address that does not depend on a Service, but KubePrism is off, and the VIP has no owner until etcd runs';
+  const release = cniRelease(cluster);
+  const values = { ...release?.values, ...cniWants(cluster.network.cni)?.values };
+  if (kubernetes.kubePrism || namesApiAddress(values)) return [];
+
+  // This rule does not read Git.
+  const mayHaveAddress = release !== undefined && isInGit(release);
+  const message = mayHaveAddress
+    ? "KubePrism and kube-proxy are off, so the CNI's values in Git must name another address of the Kubernetes API"
+    : 'without kube-proxy the CNI needs an API address that does not depend on a Service, but KubePrism is off, and the VIP has no owner until etcd runs';
   const hint = `Leave \`kubePrism\` on and give the CNI localhost:${cluster.network.kubePrism.port}.`;
   return [
     findingIn(
       cluster,
-      { ...byRule('kubeprism-off'), message, hint },
+      { severity: mayHaveAddress ? 'notice' : 'warning', rule: 'kubeprism-off', message, hint },
       { node: plane, config: [['machine', 'features', 'kubePrism']], spec: [['network', 'kubePrism']] },
     ),
   ];

@@ -49,13 +49,15 @@ function validateDecoded(config: DecodedConfig, options: ValidateOptions): Valid
   if (config.problems.length > 0) return { load: config.problems, errors: [], warnings: [], notices: config.notices };
   const { errors, warnings, notices } = validateDocuments(config, options);
   if (!isBeyondTables(options.talos)) return { load: [], errors, warnings, notices };
+  // A patch release hardly ever accepts what an earlier one refused.
+  const doubt = isOfKnownMinor(options.talos) ? '' : '; the node may accept it';
   const uncertainErrors = errors
     // Drop errors about values that were kept unparsed, because the rules mistake those values for missing.
     .filter((error) => !notices.some((notice) => isSameField(error, notice)))
     .map((error): ConfigFinding => ({
       ...error,
       severity: 'warning',
-      message: `${error.message} (by the rules of Talos v${releaseWithTables(options.talos).patch}; the node may accept it)`,
+      message: `${error.message} (by the rules of Talos v${releaseWithTables(options.talos).patch}${doubt})`,
       isByOlderRules: true,
       ...(isOfKnownMinor(options.talos) && { isMistake: true }),
     }));

@@ -213,6 +213,11 @@ test.each<[string, string, Files, RegExp?]>([
   ],
   ['with portmap', cilium('cni: { chainingMode: portmap }'), HTTPS],
   ['without kube-proxy', NO_PROXY + cilium(''), HTTPS, /^notice .* do not answer at the VIP/],
+  [
+    'of a registry mirror',
+    NO_PROXY + cilium(''),
+    app({ 'a.yaml': release('mirror', 'hostPort: 29999, tolerations: [{ operator: Exists }]') }),
+  ],
   ['with the subnet', NO_PROXY + cilium('nodePort: { addresses: [10.0.0.0/8] }'), HTTPS],
   ['with another subnet', NO_PROXY + cilium('nodePort: { addresses: 192.0.2.0/24 }'), HTTPS, /only within `nodePort/],
   ['of a pod on the host network', cilium(''), pod('hostNetwork: true')],

@@ -34,9 +34,15 @@ test.each(['urls', 'download', 'usb'])(
   },
 );
 
-test('with a cluster file, a node must be named', async () => {
+test('with a cluster file, a node must be named only if the images differ', async () => {
   const { ichor, folder } = await site();
-  writeFileSync(join(folder, 'cluster.yaml'), homeCluster({ controlPlanes: 3 }));
+  const file = homeCluster({ controlPlanes: 3 });
+  writeFileSync(join(folder, 'cluster.yaml'), file);
+
+  await ichor('image download --to talos.iso');
+  expect(existsSync(join(folder, 'talos.iso'))).toBe(true);
+
+  writeFileSync(join(folder, 'cluster.yaml'), file.replace('cp-2: {', 'cp-2: { image: { arch: arm64 },'));
 
   expect(await ichor('image download', 1)).toContain('Add one of cp-1, cp-2, cp-3.');
 });

@@ -3,7 +3,7 @@ import { createServer } from 'node:http';
 import { resolve } from 'node:path';
 import { podImages } from '../../../addons/pod-images.ts';
 import { recipesOf } from '../../../addons/recipes.ts';
-import { realEnvironment, webFetch } from '../../../app/environment/environment.ts';
+import { factoryFetchOf } from '../../../app/environment/environment.ts';
 import { selectNodes } from '../../../app/project/cluster-file.ts';
 import { prepareFactoryImages } from '../../../app/runs/image-factory.ts';
 import { decimalSize } from '../../../base/byte-size.ts';
@@ -29,6 +29,7 @@ import type { OutputFlags } from '../../flags.ts';
 import { createProgressPrinter } from '../../image-fetcher.ts';
 import { listenAddress } from '../../listen.ts';
 import { print, printJson, say } from '../../output.ts';
+import { openEnvironment } from '../../world.ts';
 import type { BundleCreateFlags, BundleServeFlags } from './bundle.ts';
 
 export async function runBundleCreate(this: IchorContext, flags: BundleCreateFlags): Promise<void> {
@@ -36,7 +37,9 @@ export async function runBundleCreate(this: IchorContext, flags: BundleCreateFla
   const nodes = selectNodes(cluster, flags.node);
   const base = requireSingleFactory(nodes);
   const clock = wallClock;
-  const fetch = webFetch(this);
+  const environment = openEnvironment(this, {});
+  const { imageFolder, simulated } = environment;
+  const fetch = factoryFetchOf(environment);
   const planOf = createImagePlanner(cluster);
   const kept = nodes.filter(({ boot, meta }) => (boot.media ?? meta) !== undefined);
   const assets = flags.asset ?? assetsOf(nodes);
@@ -49,13 +52,16 @@ export async function runBundleCreate(this: IchorContext, flags: BundleCreateFla
   await prepareFactoryImages(
     this,
     cluster,
-    { access: { fetch, confirmed: flags.confirm, ask: createYesNoPrompt(this) }, wanted },
+    {
+      access: { fetch, confirmed: flags.confirm, ask: createYesNoPrompt(this), isSimulated: simulated !== undefined },
+      wanted,
+    },
     this.signal,
   );
   const bundle = await exportBundle(
     {
       factory: createFactoryClient({ base, fetch, clock }),
-      cache: createAssetCache({ folder: realEnvironment(this).imageFolder, fetch, clock }),
+      cache: createAssetCache({ folder: imageFolder, fetch, clock }),
       fetch,
       clock,
       insecure: base.startsWith('http:') ? [new URL(base).host] : [],

@@ -9,7 +9,7 @@ import type { DownloadFlags } from './route.ts';
 import { selectImage } from './select.ts';
 
 export async function runDownload(this: IchorContext, flags: DownloadFlags, name?: string): Promise<void> {
-  const { cluster, node } = await selectImage(this, flags, name);
+  const { cluster, node } = await selectImage(this, flags, name, flags.asset);
   const file = await openImageFetcher(this, openEnvironment(this, {}), flags.confirm)(cluster, node, flags.asset);
   const copy = flags.to === undefined ? undefined : await copyTo(resolve(this.cwd, flags.to), file);
   if (flags.output === 'json')

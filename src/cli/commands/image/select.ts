@@ -6,6 +6,8 @@ import { selectNodes } from '../../../app/project/cluster-file.ts';
 import { defaultFile } from '../../../app/project/default-file.ts';
 import { missingFileHint, nearbyClusterFile } from '../../../app/project/other-files.ts';
 import { IchorError } from '../../../base/errors.ts';
+import { imageOfAsset } from '../../../images/node-image.ts';
+import type { ImageUrls } from '../../../images/urls.ts';
 import type { Cluster, NodeSpec } from '../../../spec/model.ts';
 import { requireCluster } from '../../cluster-file.ts';
 import type { IchorContext } from '../../context.ts';
@@ -53,17 +55,19 @@ export async function selectImages(
   return { cluster, nodes: selectNodes(cluster, chosen) };
 }
 
-/** Like `selectImages`, for a command that takes one image. With a cluster file, a node or an image file must be named. */
+/** Like `selectImages`, for a command that takes one image. With a cluster file whose nodes differ in that asset, a node or an image file must be named. */
 export async function selectImage(
   context: IchorContext,
   source: ImageSource,
   name: string | undefined,
+  asset: keyof ImageUrls = 'iso',
 ): Promise<{ readonly cluster: Cluster; readonly node: NodeSpec }> {
   const { cluster, nodes } = await selectImages(context, source, name === undefined ? [] : [name]);
   const [node] = nodes;
   const isChosen = name !== undefined || isFileAlone(source, []) || !hasClusterFile(context, source.file);
-  if (node !== undefined && isChosen) return { cluster, node };
-  throw new IchorError('invalid-input', `no node of ${cluster.file} was named`, {
+  const urls = new Set(nodes.map((one) => imageOfAsset(cluster, one, asset).urls[asset]));
+  if (node !== undefined && (isChosen || urls.size === 1)) return { cluster, node };
+  throw new IchorError('invalid-input', `no node of ${cluster.file} was named, and their images differ`, {
     hint: `Add one of ${nodes.map((one) => one.name).join(', ')}.`,
   });
 }

@@ -44,7 +44,7 @@ export const diskErrors: Rule = {
       const crashes = crashesOf(node, /^(etcd|kubelet|cri)$/).filter((text) => /input\/output error/i.test(text));
       const system = node.facts.volumes?.find(({ id }) => id === 'EPHEMERAL')?.disk?.replace('/dev/', '');
       const logged = disks.map((one) => detectionOf(one, node, node.now ?? at));
-      // Only the doctor reads the kernel's log, and that may have dropped its lines.
+      // Runs do not read the kernel's log, and that may have dropped its lines.
       if (crashes.length === 0 || system === undefined || disks.some(({ device }) => device === system)) return logged;
       return [...logged, detectionOf({ device: system, lines: crashes.map((text) => ({ at, text })) }, node, at)];
     }),

@@ -1,6 +1,10 @@
-import type { Rule } from '../../rule.ts';
+import type { NodeEvidence } from '../../evidence.ts';
+import type { Detection, Rule } from '../../rule.ts';
 import { inVolumes } from '../../search.ts';
 import { conditional, inspect } from '../../remedy.ts';
+
+/** The paths that a node's list of disks is certain to have. */
+const WHOLE_DISK = /^\/dev\/((sd|vd|xvd)[a-z]+|nvme\d+n\d+|disk\/by-id\/(?!.*-part\d+$).+)$/;
 
 export const volumeWithoutDisk: Rule = {
   id: 'volume-without-disk',
@@ -11,11 +15,32 @@ export const volumeWithoutDisk: Rule = {
   why: 'The disk is missing, or the selector is too strict.',
   settings: ['UserVolumeConfig', 'VolumeConfig'],
   remedy: [
-    inspect('ichor status'),
+    inspect('ichor discover'),
     " lists the disks. Reconnect a missing disk, or correct the volume's `disk` in the file, and run ",
     conditional('ichor apply'),
     '.',
   ],
   texts: { talos: ['no disks matched selector for volume'] },
-  find: inVolumes,
+  find: (evidence, matches) => [...inVolumes(evidence, matches), ...evidence.nodes.flatMap(missingUserDisks)],
 };
+
+/** Talos makes no volume for a device of `machine.disks` that it cannot find (`UserDiskConfigController`), so no volume reports it. */
+function missingUserDisks({ name, config, facts: { disks } }: NodeEvidence): readonly Detection[] {
+  if (disks === undefined) return [];
+
+  return (config?.userDisks ?? [])
+    .filter((path) => WHOLE_DISK.test(path))
+    .filter((path) => !disks.some(({ devPath, symlinks }) => devPath === path || symlinks?.includes(path)))
+    .map((path) => ({
+      node: name,
+      subject: path,
+      message: `\`machine.disks\` uses ${path}, which the machine does not have`,
+      evidence: [`its disks: ${disks.map(({ devPath }) => devPath).join(', ')}`],
+      remedy: [
+        inspect('ichor discover'),
+        ' lists the disks. Reconnect the disk, or correct its `device` in the patch, and run ',
+        conditional('ichor apply'),
+        '.',
+      ],
+    }));
+}

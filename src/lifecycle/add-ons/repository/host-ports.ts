@@ -29,13 +29,17 @@ type Problem = Pick<Finding, 'severity' | 'message'> & { readonly hint: string }
 
 const WORKLOADS = new Set(['DaemonSet', 'Deployment', 'StatefulSet', 'ReplicaSet', 'Pod', 'Job', 'CronJob']);
 
+/** Clients outside the cluster ask for these. Other ports, such as that of a registry mirror, often serve only their own node. */
+const WEB_PORTS = new Set(['80', '443', '']);
+
 export function hostPortFindings(survey: Survey): readonly Finding[] {
   const cilium = ciliumOf(survey);
   if (cilium === undefined) return [];
   return usersOf(survey).flatMap((user) => {
-    const ports = [...new Set(hostPortsIn(user.fields))];
-    const problem = ports.length === 0 ? undefined : problemOf(user, cilium, survey.cluster);
-    if (problem === undefined) return [];
+    const all = [...new Set(hostPortsIn(user.fields))];
+    const problem = all.length === 0 ? undefined : problemOf(user, cilium, survey.cluster);
+    const ports = problem?.severity === 'notice' ? all.filter((port) => WEB_PORTS.has(port)) : all;
+    if (problem === undefined || ports.length === 0) return [];
     const numbers = ports.filter((port) => port !== '').join(' and ');
     const subject =
       ports.length === 1 && numbers !== ''

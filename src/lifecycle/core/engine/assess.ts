@@ -32,6 +32,8 @@ export interface Assessment extends Planned {
 
 export interface AssessDeps {
   readonly clock: Clock;
+  /** Reads each node's kernel log, for file systems that were shut down. */
+  readonly checksFileSystems?: boolean;
   read(): Promise<Planned>;
   /** Absent if the cluster must already be as the file says. */
   findPending?(seen: Planned): Promise<PendingEdits>;
@@ -86,6 +88,7 @@ export async function assessOnce(deps: AssessDeps, checksMs: number, known?: Pla
     conditions,
     run,
     upkeep,
+    checksFileSystems: deps.checksFileSystems,
     findings: plan.findings,
     // A run has printed them with its plan.
     clusterFindings: deps.findPending === undefined ? undefined : clusterFindings(plan, observation),

@@ -38,7 +38,7 @@ export interface StatusDeps extends ObserverDeps, Pick<VerifyDeps, 'images' | 'm
 }
 
 /** A polling caller can supply cached versions of `findRun` and `readUpkeep`. */
-export interface StatusOptions extends Partial<Pick<AssessDeps, 'findRun' | 'readUpkeep'>> {
+export interface StatusOptions extends Partial<Pick<AssessDeps, 'findRun' | 'readUpkeep' | 'checksFileSystems'>> {
   /** Recheck transient faults for a few seconds. Meant for one-off status checks. */
   readonly isPatient?: boolean;
   /** A run is applying the file, so no edit counts as pending. */

@@ -298,3 +298,10 @@ test('a minor beyond the tables is marked, also when it is written', async () =>
 
   expect(stdout).toMatch(/v1\.37\.2 \(not tested\).*flux 2\.9 is not tested with Kubernetes 1\.37.*Wrote/s);
 });
+
+test('Kubernetes is not held back by a Talos version that the same command replaces', async () => {
+  const { stdout } = await project(variedFile('talos: v1.13.9')).run('--write');
+
+  expect(stdout.replaceAll(/\s+/g, ' ')).toContain('it needs the update to Talos v1.14.7 first');
+  expect(stdout).not.toContain('Talos v1.13.9 supports');
+});
