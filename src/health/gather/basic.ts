@@ -63,10 +63,7 @@ export async function gatherBasics(
     if (seen === undefined) return [];
     const methods = powerMethodReports(seen).filter(({ method }) => method !== 'proxmox');
     const miswired = whyMiswired({ spec, specs: cluster.nodes, observation }, methods)?.message;
-    const [state, shutdowns] = await Promise.all([
-      readNode(node, readingOf(spec.name), sampled.includes(node)),
-      checksFileSystems && readShutdowns(node, readingOf(spec.name)),
-    ]);
+    const state = await readNode(node, readingOf(spec.name), { isSampled: sampled.includes(node), checksFileSystems });
     return [
       {
         ...baseNodeEvidence(spec, seen, input.images.get(spec.name)),
@@ -74,7 +71,6 @@ export async function gatherBasics(
         conflict,
         miswired,
         ...state,
-        ...shutdowns,
       },
     ];
   });
@@ -106,10 +102,18 @@ export async function gatherBasics(
   };
 }
 
-async function readNode(node: HealthNode, reading: Reading, isSampled: boolean): Promise<Partial<NodeReadings>> {
+async function readNode(
+  node: HealthNode,
+  reading: Reading,
+  { isSampled, checksFileSystems }: Readonly<Record<'isSampled' | 'checksFileSystems', boolean>>,
+): Promise<Partial<NodeReadings>> {
   if (node.kind !== 'open') return {};
   const source = { ...reading, session: node.session };
-  const state = await readNodeState(source);
+  const [own, shutdowns] = await Promise.all([
+    readNodeState(source),
+    checksFileSystems && readShutdowns(node, reading),
+  ]);
+  const state = { ...own, ...shutdowns };
   if (!isSampled) return state;
   return { ...state, ...(await readSpotChecks({ ...source, mirrors: state.config?.mirrors ?? [] })) };
 }

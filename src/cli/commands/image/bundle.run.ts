@@ -38,7 +38,6 @@ export async function runBundleCreate(this: IchorContext, flags: BundleCreateFla
   const base = requireSingleFactory(nodes);
   const clock = wallClock;
   const environment = openEnvironment(this, {});
-  const { imageFolder, simulated } = environment;
   const fetch = factoryFetchOf(environment);
   const planOf = createImagePlanner(cluster);
   const kept = nodes.filter(({ boot, meta }) => (boot.media ?? meta) !== undefined);
@@ -49,19 +48,13 @@ export async function runBundleCreate(this: IchorContext, flags: BundleCreateFla
       installs: false,
     })),
   );
-  await prepareFactoryImages(
-    this,
-    cluster,
-    {
-      access: { fetch, confirmed: flags.confirm, ask: createYesNoPrompt(this), isSimulated: simulated !== undefined },
-      wanted,
-    },
-    this.signal,
-  );
+  const isSimulated = environment.simulated !== undefined;
+  const access = { fetch, confirmed: flags.confirm, ask: createYesNoPrompt(this), isSimulated };
+  await prepareFactoryImages(this, cluster, { access, wanted }, this.signal);
   const bundle = await exportBundle(
     {
       factory: createFactoryClient({ base, fetch, clock }),
-      cache: createAssetCache({ folder: imageFolder, fetch, clock }),
+      cache: createAssetCache({ folder: environment.imageFolder, fetch, clock }),
       fetch,
       clock,
       insecure: base.startsWith('http:') ? [new URL(base).host] : [],
