@@ -5,7 +5,11 @@ describe.each(['v1.14.1', 'v1.14.7'])('on Talos %s', (talos) => {
   test.each([
     ['extraKernelArgs', 'machine: { install: { grubUseUKICmdline: false, extraKernelArgs: [a=b] } }', 'kernelArgs'],
     ['legacyBIOSSupport', 'machine: { install: { legacyBIOSSupport: true } }', 'Remove it'],
-    ['disabled', 'cluster: { discovery: { registries: { kubernetes: { disabled: false } } } }', 'discovery service'],
+    [
+      'disabled',
+      'cluster: { discovery: { enabled: true, registries: { kubernetes: { disabled: false } } } }',
+      'discovery service',
+    ],
   ])('the field %s, which has no equivalent, is one error at its own line', async (field, patch, advice) => {
     const variations = [`talos: ${talos}, w: null, scheduling: true`, `patches: [{ ${patch} }]`];
 

@@ -11,6 +11,8 @@ interface OlderField {
   readonly path: readonly string[];
   readonly isUsed: (value: unknown) => boolean;
   readonly hint: string;
+  /** The fields outside the section that Talos demands only because the section is there. */
+  readonly demands?: readonly string[];
 }
 
 const WITHOUT_EQUIVALENT: readonly OlderField[] = [
@@ -28,6 +30,7 @@ const WITHOUT_EQUIVALENT: readonly OlderField[] = [
     path: ['cluster', 'discovery', 'registries', 'kubernetes', 'disabled'],
     isUsed: (value) => value === false,
     hint: 'Remove `registries.kubernetes` from the patch. The nodes then find each other through the discovery service.',
+    demands: ['cluster.id', 'cluster.secret'],
   },
 ];
 
@@ -44,7 +47,11 @@ export function inOlderFields(errors: readonly ConfigFinding[], node: NodeSpec):
     return conflict !== undefined && isWritten ? { field, conflict } : [];
   });
   const isReplaced = ({ document, path, clash }: ConfigFinding): boolean =>
-    found.some(({ field }) => isIn(clash, field) || (document?.kind === 'v1alpha1' && isIn(path, field)));
+    found.some(
+      ({ field }) =>
+        isIn(clash, field) ||
+        (document?.kind === 'v1alpha1' && (isIn(path, field) || field.demands?.includes(path.join('.')) === true)),
+    );
 
   return [
     ...found.map(({ field, conflict }) => errorAbout(field, conflict)),

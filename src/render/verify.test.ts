@@ -59,7 +59,7 @@ test('an out-of-range value is reported at its line in the patch, for each affec
 
 test('a legacy patch that conflicts with the 1.14 documents is reported at its position, with the migration command', async () => {
   const found = await findings(
-    'patches:\n  - machine: { install: { legacyBIOSSupport: true } }\n  - machine: { kubelet: { extraMounts: [{ destination: /a, source: /a, type: bind }] } }\n',
+    'patches:\n  - machine: { install: { grubUseUKICmdline: true } }\n  - machine: { kubelet: { extraMounts: [{ destination: /a, source: /a, type: bind }] } }\n',
     [],
     'v1.14.1',
   );

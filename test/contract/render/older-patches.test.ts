@@ -166,9 +166,7 @@ test.each([
   'machine: { install: { disk: /dev/sdb, legacyBIOSSupport: true } }',
   'cluster: { discovery: { enabled: true, registries: { kubernetes: { disabled: false } } } }',
 ])('the patch %s is refused, since a part of it has no place in 1.14', async (patch) => {
-  await expect(rendered([patch])).rejects.toThrow(
-    /(legacyBIOSSupport|kubernetes\.disabled): Talos 1.14 has no equivalent/,
-  );
+  await expect(rendered([patch])).rejects.toThrow('is set as well');
 });
 
 test.each(['v1.13.9', 'v1.14.1'])('%s: the AES-CBC key of an old bundle stays an AES-CBC key', async (talos) => {

@@ -79,6 +79,7 @@ function project(text: string, env: Readonly<Record<string, string>> = {}) {
   return { folder, state, run, rows, read: (name = 'cluster.yaml') => readFileSync(folder.path(name), 'utf8') };
 }
 
+const NEEDS_TALOS = 'it needs the update to Talos v1.14.7 first; run this command again after that';
 const CILIUM = 'network: { cni: { cilium: { version: 1.18.1 } } }';
 const LONGHORN = 'features: { longhorn: { install: { version: 1.12.1 } } }';
 
@@ -86,14 +87,8 @@ test.each([
   ['talos', '', 'v1.13.12', 'v1.14.7', undefined],
   ['talos', 'talos: v1.14.9', 'v1.14.9', 'v1.14.9', undefined],
   ['talos', 'kubernetes: v1.31.0', 'v1.13.12', 'v1.13.12', 'it needs Kubernetes 1.32 or later'],
-  ['kubernetes', '', 'v1.34.10', 'v1.36.5', 'Talos v1.13.9 supports Kubernetes only up to 1.36'],
-  [
-    'kubernetes',
-    'talos: v1.14.7, w: { talos: v1.12.11 }',
-    'v1.34.10',
-    'v1.35.7',
-    'Talos v1.12.11 supports Kubernetes only up to 1.35',
-  ],
+  ['kubernetes', '', 'v1.34.10', 'v1.36.5', NEEDS_TALOS],
+  ['kubernetes', 'talos: v1.14.7, w: { talos: v1.12.11 }', 'v1.34.10', 'v1.35.7', NEEDS_TALOS],
   ['kubernetes', `talos: v1.14.7, ${CILIUM}`, 'v1.34.10', 'v1.34.10', 'upgrade Cilium to 1.19 first'],
   ['kubernetes', LONGHORN, 'v1.34.10', 'v1.35.7', 'longhorn 1.12.1 needs Kubernetes >= 1.25 < 1.36'],
   ['cilium', CILIUM, '1.18.3', '1.19.10', 'it must be upgraded one minor version at a time, so apply 1.19 first'],
