@@ -1,6 +1,6 @@
 /** `ichor add` for a machine in maintenance mode. */
 import { resolve } from 'node:path';
-import { findMachines, isAddressInUse } from '../../app/onboarding/find-machines.ts';
+import { findMachines, isAddressInUse, startOverHint, type FoundMachines } from '../../app/onboarding/find-machines.ts';
 import { noDiskMessage, proposedDisk, usedDisksFor } from '../../app/onboarding/install-disks.ts';
 import { nodeComments, nodeFields } from '../../app/onboarding/proposal-file.ts';
 import { lacksDisk, proposeNode, type NodeProposal } from '../../app/onboarding/proposal.ts';
@@ -22,10 +22,9 @@ import { print, printJson, say } from '../output.ts';
 import { openEnvironment } from '../world.ts';
 import type { AddFlags } from './add.ts';
 import { networkOwners, nextNodeAddress, type IsInUse } from '../../app/onboarding/addresses.ts';
-import { MAY_HAVE_HALTED } from '../../reference/start-over.ts';
 
 export async function listNewMachines(context: IchorContext, cluster: Cluster, flags: AddFlags): Promise<void> {
-  const machines = await newMachines(context, cluster, flags);
+  const { machines } = await newMachines(context, cluster, flags);
   // Omit the image from the JSON, because its schematic may contain a token.
   if (flags.output === 'json')
     return printJson(context, { machines: machines.map((machine) => ({ ...machine, image: undefined })) });
@@ -45,11 +44,11 @@ export async function nodeFromMachine(
   cluster: Cluster,
   { flags, name, mac, given }: Request,
 ): Promise<NewNode> {
-  const all = await newMachines(context, cluster, flags);
+  const { machines: all, skipped } = await newMachines(context, cluster, flags);
   const machines = all.filter(({ identity, link }) => mac === undefined || [link.mac, ...identity.macs].includes(mac));
   if (all.length > 0) say(context, `${renderSurveys(machines.length > 0 ? machines : all)}\n`);
   const prompts = flags.yes ? undefined : promptsOf(context);
-  const machine = await chooseMachine(machines, prompts);
+  const machine = await chooseMachine({ machines, skipped }, prompts);
   // Skip the interactive review with --class or --disk: the proposal ignores these flags, so it would not match what is written.
   const needsReview = prompts !== undefined && flags.disk === undefined && flags.class === undefined;
   const { talos, network } = cluster;
@@ -129,29 +128,37 @@ function announceDisk(context: IchorContext, node: NodeProposal): void {
   });
 }
 
-async function newMachines(context: IchorContext, cluster: Cluster, flags: AddFlags): Promise<readonly Survey[]> {
+type Scan = Pick<FoundMachines, 'machines' | 'skipped'>;
+
+/** What answers in the cluster's subnets and is not in the file. */
+async function newMachines(context: IchorContext, cluster: Cluster, flags: AddFlags): Promise<Scan> {
   const subnets = flags.subnet === undefined ? nearRanges(cluster) : [flags.subnet];
   const machines: Survey[] = [];
+  const skipped: Scan['skipped'][number][] = [];
   for (const subnet of subnets) {
     say(context, `Looking for machines in maintenance mode in ${subnet} …`);
     const found = await findMachines(context, openEnvironment(context, flags), subnet);
     machines.push(...found.machines);
-    for (const { address, why } of found.skipped)
-      if (!knownAddresses(cluster).includes(address)) say(context, `${address} was skipped: ${why}.`);
+    const strangers = found.skipped.filter(({ address }) => !knownAddresses(cluster).includes(address));
+    for (const { address, why } of strangers) say(context, `${address} was skipped: ${why}.`);
+    skipped.push(...strangers);
   }
-  return machines.filter(({ address, identity }) =>
+
+  const unlisted = machines.filter(({ address, identity }) =>
     cluster.nodes.every((node) => {
       const { kind } = compareIdentity(node, identity);
       return kind !== 'same' && !(kind === 'unknown' && wantedIp(node) === address);
     }),
   );
+
+  return { machines: unlisted, skipped };
 }
 
-async function chooseMachine(machines: readonly Survey[], prompts: Prompts | undefined): Promise<Survey> {
+async function chooseMachine({ machines, skipped }: Scan, prompts: Prompts | undefined): Promise<Survey> {
   const [first, second] = machines;
   if (first === undefined)
     throw new IchorError('invalid-input', 'no machine is waiting to be added', {
-      hint: `Boot the machine from a Talos image, and check --subnet and --mac. To add a machine without contacting it, pass only --mac and --disk.\n${MAY_HAVE_HALTED}`,
+      hint: `Boot the machine from a Talos image, and check --subnet and --mac. To add a machine without contacting it, pass only --mac and --disk.\n${startOverHint(skipped)}`,
     });
   if (second === undefined) return first;
   if (prompts === undefined)

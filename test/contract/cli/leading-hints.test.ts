@@ -112,3 +112,12 @@ test('a bundle of a simulated cluster comes from the simulated Image Factory', a
 
   expect(await ichor('image bundle create --to bundle --no-kubernetes')).toContain('bundle: 1 schematics');
 });
+
+test('`add` says how to get the secrets back only if it has skipped a machine of some cluster', async () => {
+  const { ichor, edit } = await running(file());
+  expect(await ichor('add w-2 --yes', 1)).toMatch(/has halted because its disk has Talos already. To wipe/);
+
+  await edit('  w-1: {', '  # w-1: {');
+
+  expect(await ichor('add w-2 --yes', 1)).toMatch(/To keep its cluster, use the secrets.*"Reset system disk"/);
+});
