@@ -8,5 +8,5 @@ export const proxyBetweenNodes: Rule = {
   why: 'With `https_proxy` in its config, a worker asks for its certificate through the proxy too, unless `no_proxy` covers the control planes.',
   settings: [],
   remedy: ["Add the nodes' subnet to `no_proxy` in the patch that sets the proxy", thenApply(), '.'],
-  texts: { other: ['failed to sign API server CSR … failed to do connect handshake'] },
+  texts: { talos: ['failed to sign API server CSR … failed to do connect handshake'] },
 };
