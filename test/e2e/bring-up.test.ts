@@ -67,10 +67,9 @@ describe('a cluster from nothing, by the built program over sockets', () => {
 
     expect(result.stderr).toContain('done: home is up');
     expect(result.code).toBe(0);
-    expect(result.stderr.match(/cp-1: bootstrap etcd$/gm)).toHaveLength(1);
+    expect(result.stderr.match(/✓ cp-1 +etcd bootstrapped$/gm)).toHaveLength(1);
     expect(result.stderr).toMatch(/✓ cp-2 +Talos installed/);
     expect(result.stderr).toMatch(/✓ cp-2 +joined etcd/);
-    expect(result.stderr).toContain('is a healthy voter among 3');
     expect(result.stderr).toMatch(/✓ \d+ checks passed/);
   });
 

@@ -91,7 +91,7 @@ test('settings that restart a service go node by node without an upgrade, the ow
 
   const said = await ichor(0, 'apply --yes');
 
-  const done = [...said.matchAll(/(cp-\d):? +done: in effect: \S+seconds = 60; kube-apiserver restarted/g)];
+  const done = [...said.matchAll(/✓ (cp-\d) +1 setting changed, kube-apiserver restarted/g)];
   expect(done.map(([, name]) => name)).toHaveLength(3);
   expect(done.at(-1)?.[1]).toBe(owner);
   expect([await calls('Upgrade'), await calls('Reboot')]).toEqual([[], []]);

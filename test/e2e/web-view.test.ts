@@ -126,7 +126,7 @@ describe.skipIf(isSkipped)('the web view in Chromium', () => {
     await go('clusters/home/plan');
 
     await see('Create the cluster (Talos v1.13.9, Kubernetes v1.36.3)');
-    expect(await card('Outcomes').innerText()).toContain('bootstrap etcd on cp-1');
+    expect(await card('What a run does').innerText()).toContain('bootstrap etcd on cp-1');
     expect(await page.getByRole('link', { name: 'Network boot' }).count()).toBe(0);
     await inspect('plan-new');
   });

@@ -10,7 +10,16 @@ import type { PlanViewInput } from './plan-view-input.ts';
 const RANKS = { error: 0, warning: 1, notice: 2 } as const;
 
 export function notesOf(input: PlanViewInput): readonly Finding[] {
-  return input.plan.findings.filter((one) => one.stops !== undefined || !isStated(input, one));
+  return input.plan.findings
+    .filter((one) => one.stops !== undefined || !isStated(input, one))
+    .map((one) => withoutAskedHint(input, one));
+}
+
+/** The question before an empty cluster names the command that restores the backup. The note keeps the backup's date. */
+function withoutAskedHint({ willAsk }: PlanViewInput, finding: Finding): Finding {
+  const { hint: _, ...rest } = finding;
+
+  return willAsk === true && finding.rule === 'backup-exists' && finding.subject !== undefined ? rest : finding;
 }
 
 export function worstFirst(findings: readonly Finding[]): readonly Finding[] {
@@ -20,7 +29,7 @@ export function worstFirst(findings: readonly Finding[]): readonly Finding[] {
 }
 
 function isStated(input: PlanViewInput, finding: Finding): boolean {
-  const { plan, willAsk } = input;
+  const { plan } = input;
   const { rule, severity, message, subject, node } = finding;
   const losses = (plan.consents ?? []).map(({ loss }) => loss);
   if (plan.steps.length === 0) return rule === 'only-voter' && plan.held === undefined && losses.includes(message);
@@ -33,8 +42,6 @@ function isStated(input: PlanViewInput, finding: Finding): boolean {
       return losses.includes(subject ?? '');
     case 'version-path':
       return severity === 'notice' && beginsPath(plan);
-    case 'backup-exists':
-      return willAsk === true && subject !== undefined;
     case 'drain-outage':
       return isOnlyNode(input);
     case 'extensions-removed':

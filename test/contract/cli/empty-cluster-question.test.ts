@@ -33,6 +33,7 @@ test.each([
   });
 
   expect(await ended).toBe(4);
-  expect(lines.join(' ')).toMatch(/has a backup from.*ichor\s+restore/);
+  expect(lines.join(' ')).toContain('has a backup from');
+  expect([...lines, ...asked].join(' ').match(/ichor\s+restore \S+\.tar/g)).toHaveLength(1);
   expect(asked).toEqual([expect.stringMatching(question)]);
 });

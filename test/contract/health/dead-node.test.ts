@@ -62,7 +62,7 @@ test('whatever could cost the quorum or the API waits for a dead control plane, 
 
     const { text } = await lab.ichor('apply --yes --node cp-1,cp-2 --confirm reboot:cp-1,reboot:cp-2', 2);
 
-    expect(text).toContain('until cp-3 answers');
+    expect(text).toContain('until cp-3 is back');
     expect(await configOf(lab, 'cp-1')).toBe(before);
   }
 });

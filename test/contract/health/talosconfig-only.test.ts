@@ -154,7 +154,7 @@ test.each([
     'two control planes, without discovery',
     NO_DISCOVERY,
     ['m2', 'm3'],
-    /no quorum[^]*✗ 10.0.7.12, 10.0.7.13: The node does not/,
+    /no quorum[^]*✗ 10.0.7.12, 10.0.7.13: The node is unreachable/,
   ],
 ] as const)('the death of %s is a fault, and the way to import is said once', async (_, setup, dead, said) => {
   const { ask, simulation, wait } = await open(setup);

@@ -167,5 +167,5 @@ test("a plan shows the user's own text in place of one that it hides", async () 
   await ichor('apply --yes');
   await edit('"old"', '"new"');
 
-  expect(await ichor('plan', 2)).toContain('(secret) -> KERNEL=="new"');
+  expect(await ichor('plan', 2)).toContain('+ KERNEL=="new", - (value not shown)');
 });

@@ -38,8 +38,8 @@ function missingUserDisks({ name, config, facts: { disks } }: NodeEvidence): rea
       evidence: [`its disks: ${disks.map(({ devPath }) => devPath).join(', ')}`],
       remedy: [
         inspect('ichor discover'),
-        ' lists the disks. Reconnect the disk, or correct its `device` in the patch, and run ',
-        conditional('ichor apply'),
+        ' lists the disks. Reconnect the disk, or correct its `device` in the patch',
+        thenApply(),
         '.',
       ],
     }));

@@ -113,7 +113,8 @@ export const installAddon = defineStep<InstallStep>({
     if (args.isApplied === true) return args.isUnfinished ? { ...NO_OUTCOME, next: nextText(args) } : NO_OUTCOME;
     const { title, version, origin } = args;
     const charts = origin === undefined ? [] : [{ title: [title, version ?? []].flat().join(' '), origin }];
-    if (args.isUnseen === true) return { does: [`apply ${title} only if it is missing or differs`], charts };
+    if (args.isUnseen === true)
+      return { does: [`apply ${title} only if it is missing or differs`], charts, next: nextText(args) };
     const text = actionText(args);
     return {
       change: args.isUpdate === true ? 'change' : 'add',

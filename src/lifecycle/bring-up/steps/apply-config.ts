@@ -347,7 +347,7 @@ function outcome({ impact, args }: ApplyStep): Outcome {
   if (mayRun === true)
     return {
       goal: 'wait for NODES',
-      does: ['then update it', 'or reinstall it if it comes back blank'],
+      does: ['then update it', 'or set it up again if it comes back blank'],
     };
   // `/dev/sda: WD Black, serial 2TB1, 2000.4 GB (1863.0 GiB); holds STATE`
   const [, path, model, size] = /^(\S+): (.*?)(?:, serial .*)?, ([\d.]+) GB /.exec(disk) ?? [];

@@ -29,7 +29,7 @@ export const bootstrapEtcd = defineStep<BootstrapStep>({
     change: 'add',
     isOfCluster: true,
     does: [`bootstrap etcd on ${node}`],
-    finished: 'etcd is running',
+    finished: 'etcd bootstrapped',
     next: 'ichor kubeconfig',
   }),
   describe: (step) => `bootstrap etcd on ${step.node}`,

@@ -90,7 +90,7 @@ test('the parts go in order, each on one node after another, and nothing reboots
       {
         severity: 'error',
         message: 'Kubernetes cannot be downgraded from v1.36.3 to v1.35.4',
-        hint: expect.stringContaining('way back is a backup'),
+        hint: expect.stringMatching(/^Set a version that the cluster can be upgraded to[^`]*$/),
       },
     ],
   });

@@ -72,11 +72,11 @@ test('a new volume waits until its neighbour has grown', async () => {
   expect([partition('data')?.size, partition('more')?.size]).toEqual([40e9, 10e9]);
 });
 
-test('the plan says why a volume cannot grow before it offers to erase it, and the size that it advises keeps the data', async () => {
+test('the plan says why a volume that it offers to erase cannot grow, and the size that it advises keeps the data', async () => {
   const { ichor, declare } = await clusterWith({ data: { size: '20GB' }, more: { size: '100GB' } });
   declare({ data: { size: '40GB' }, more: { size: '100GB' } });
   expect(await ichor('plan', 2)).toMatch(
-    /u-data cannot grow .* nothing is free between it and u-more.*erase:cp-1\/u-data/s,
+    /erase:cp-1\/u-data.*u-data cannot grow .* nothing is free between it and u-more/s,
   );
 
   declare({ data: { size: '20GB' }, more: { size: '200GB' } });
