@@ -265,7 +265,7 @@ test('a dead node is removed although another one has its address now', async ()
   edit('10.0.4.132', '10.0.4.121');
   // Its last check would wait for the dead one.
   const run = sandbox.start(['apply', '--yes', '--confirm', 'w-9'], { ICHOR_WORLD: simulator.world });
-  await run.waitFor('w-9: done');
+  await run.waitFor('✓ w-9');
   run.process.kill('SIGINT');
   await run.ended;
 

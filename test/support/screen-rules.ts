@@ -10,6 +10,9 @@ const PLAN_TITLE = /^Plan for \S+: /;
 const EMPTY_PLAN =
   /^(Nothing (to do|is planned)|No step is planned|Not changed on|Not in effect on|Waiting for your consent|Waits for its)/;
 const NOTE = /^(Notes$|(\S+:\d+:\d+: )?(error|warning|notice): |[✗!] )/;
+const ESCAPE = '\u001B';
+/** Erases so many lines. */
+const REDRAW = new RegExp(`${ESCAPE}\\[(\\d+)F${ESCAPE}\\[J`);
 const TIME = /^\[[ \d]+(min|s|h)[ \w]*\] (\d+\/\d+ steps; )?/;
 
 export interface Screen {
@@ -38,11 +41,7 @@ export async function screenFaults({ text, isWrapped = false }: Screen): Promise
 /** The lines that stay on a terminal after its live board has been redrawn. */
 export function finalLines(text: string): readonly string[] {
   const lines: string[] = [];
-  // oxlint-disable-next-line no-control-regex
-  for (const [index, part] of text
-    .replaceAll('\r', '')
-    .split(/\u001B\[(\d+)F\u001B\[J/)
-    .entries()) {
+  for (const [index, part] of text.replaceAll('\r', '').split(REDRAW).entries()) {
     if (index % 2 === 1) lines.splice(-Number(part));
     else if (part !== '') lines.push(...stripVTControlCharacters(part).replace(/\n$/, '').split('\n'));
   }

@@ -73,12 +73,30 @@ export async function runOperation(
     prunes: flags.prune === true,
     onFindings: (findings) => exitOnErrors(context, cluster, findings),
   };
-  const planContext = { cluster, goal: operation.goal };
   if (flags.dryRun)
     return withWarningsAsNotes(context, async (host) =>
-      printDryRun(context, flags, { ...planContext, ...(await preview(host, target, operation)) }, options),
+      printDryRun(
+        context,
+        flags,
+        { cluster, goal: operation.goal, ...(await preview(host, target, operation)) },
+        options,
+      ),
     );
 
+  await runOnScreen(context, flags, { target, operation, options });
+}
+
+async function runOnScreen(
+  context: IchorContext,
+  flags: RebootingFlags,
+  {
+    target,
+    operation,
+    options,
+  }: { readonly target: ClusterTarget; readonly operation: Operation; readonly options: RunOperationOptions },
+): Promise<void> {
+  const { cluster } = target;
+  const planContext = { cluster, goal: operation.goal };
   const said = new Said();
   const { printResult } = options;
   const output = printResult === undefined ? flags.output : 'text';
@@ -109,23 +127,17 @@ export async function runOperation(
   if (printResult !== undefined && result.error !== undefined) throw result.error;
   if (flags.output === 'text' && drill !== undefined) print(context, renderDrill(drill));
   if (printResult !== undefined && result.exit === 0) printResult(result);
-  else if (flags.output === 'text')
-    say(
-      context,
-      renderEnding(
-        withClosingWords(result, {
-          shown,
-          said,
-          lacksApproval: request.approve !== undefined && request.askConsent === undefined,
-        }),
-        {
-          colours: stderrColours(context),
-          nodes: view.progress().nodes,
-          flags: sameFlags(flags),
-          isUnchanged: isIdle && operation.command === 'ichor apply',
-        },
-      ),
-    );
+  else if (flags.output === 'text') {
+    const lacksApproval = request.approve !== undefined && request.askConsent === undefined;
+    const isUnchanged = isIdle && operation.command === 'ichor apply';
+    const ending = {
+      colours: stderrColours(context),
+      nodes: view.progress().nodes,
+      flags: sameFlags(flags),
+      isUnchanged,
+    };
+    say(context, renderEnding(withClosingWords(result, { shown, said, lacksApproval }), ending));
+  }
   if (result.exit !== 0) throw new Exit(result.exit);
 }
 

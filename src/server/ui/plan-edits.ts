@@ -13,9 +13,7 @@ import { withContentShown, type ConfigDifference } from '../../observe/machine-c
 import type { Difference, PlanView } from './model.ts';
 import { isOfImage, isOfTalosVersion } from '../../talos/settings/outside-config.ts';
 import { settingLabel } from '../../talos/settings/setting.ts';
-import type { ImageDrift } from '../../images/drift.ts';
-import { imageOf, wantedImage } from '../../images/node-image.ts';
-import { nodeImageDrift } from '../../lifecycle/config/index.ts';
+import { imageDriftOf } from '../../app/views/images.ts';
 import { upgrade } from '../../lifecycle/talos-upgrade/index.ts';
 import { INSTALLER_IMAGE } from '../../talos/settings/rows/storage.ts';
 import { shownArgument } from '../../talos/settings/shown.ts';
@@ -23,6 +21,8 @@ import { shownArgument } from '../../talos/settings/shown.ts';
 const MAX_LINES = 3;
 
 type Bundle = Parameters<typeof linesOfSetting>[0]['bundle'];
+
+type ImageDrift = NonNullable<ReturnType<typeof imageDriftOf>>;
 
 interface Edit {
   readonly shown: Difference;
@@ -161,10 +161,9 @@ export class PlanEdits {
 
   #imageDrift(node: string): ImageDrift | undefined {
     const { cluster, observation } = this.#input;
-    const [spec, seen] = [cluster.nodes.find(({ name }) => name === node), nodeIn(observation, node)];
-    const found = spec && seen && nodeImageDrift(seen, wantedImage(imageOf(cluster, spec)));
+    const spec = cluster.nodes.find(({ name }) => name === node);
 
-    return found?.kind === 'differs' ? found.drift : undefined;
+    return spec && imageDriftOf(cluster, spec, observation);
   }
 
   /** The outcomes say what these settings need, so their effect is left out. */

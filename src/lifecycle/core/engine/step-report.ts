@@ -132,16 +132,22 @@ export class StepReport {
     this.progress(`this takes longer than expected. ${hint}`, 'notice');
   }
 
-  progress(message: string, kind?: Parameters<Report>[1]): void {
+  readonly progress: Report = (message, kind) => {
     this.emit({
       kind: 'step-progress',
       message,
       ...(kind === 'notice' && { isNotice: true }),
       ...(kind === 'detail' && { isDetail: true }),
     });
-  }
+  };
 
-  finish(evidence: string, tookMs: number, remark?: string): StepOutcome {
+  /** The evidence of the step's action, if it has given one, takes the place of the judgement's. */
+  finish(
+    { evidence: judged, remark }: { readonly evidence: string; readonly remark?: string },
+    ofAction: string | undefined,
+    tookMs: number,
+  ): StepOutcome {
+    const evidence = ofAction ?? judged;
     if (this.#isAnnounced) {
       this.emit({ kind: 'step-done', evidence, tookMs, ...(remark !== undefined && { remark }) });
       return { kind: 'done', step: this.#step };

@@ -27,7 +27,6 @@ import { OwnerWait } from './owner-wait.ts';
 import { breakError, BreakWatch } from './break-watch.ts';
 import { BrokenError } from '../step/way-back.ts';
 import { createError, deadlineError, isLostReply, judgedError } from './step-errors.ts';
-import type { Report } from '../../../base/report.ts';
 
 export interface StepRunDeps extends RoundState, Pick<StepContext, 'prefetched'> {
   readonly engine: Engine;
@@ -102,7 +101,7 @@ export class StepRun {
     const { milestone, preparesPlan } = traitsOf(deps.step);
     const lookBackMs = milestone === 'answers' || preparesPlan === true ? EARLIER_BOOT_MS : 0;
     this.#bootAnswer = deps.engine.tools.bootServers?.follow(deps.step.node ?? '', lookBackMs);
-    const report: Report = (message, kind) => this.#report.progress(message, kind);
+    const report = this.#report.progress;
     const { engine, step } = deps;
     this.#whileWaiting = deps.kind.whileWaiting?.(step, engine.tools, report);
     this.#clearing = new NodeClearing({ ...engine, ...deps, node: step.node ?? '', report });
@@ -237,10 +236,7 @@ export class StepRun {
         const wait = await this.#clearing.finish(observation, this.#isAway(), signal);
         if (wait !== undefined) return { kind: 'wait', wait };
         const tookMs = monotonic(engine.clock) - this.#startedAt;
-        return {
-          kind: 'end',
-          outcome: this.#report.finish(this.#evidence ?? judgement.evidence, tookMs, judgement.remark),
-        };
+        return { kind: 'end', outcome: this.#report.finish(judgement, this.#evidence, tookMs) };
       }
       case 'replan':
         return this.#deferToNextPlan(judgement.why);
@@ -389,7 +385,7 @@ export class StepRun {
       precedesWipe: this.#clearing.precedesWipe,
       prefetched: this.#deps.prefetched,
       observeAll: () => engine.observer.observe(wholeRequest(engine), signal),
-      report: (...message: Parameters<Report>) => this.#report.progress(...message),
+      report: this.#report.progress,
       clearNode: (whenEmpty?: () => Promise<void>) => this.#clearNode(observation, signal, whenEmpty),
     };
     if ((await engine.changes?.keepFormerConfig(step, signal)) === false) return `${step.node} to report its config`;
