@@ -85,7 +85,7 @@ export class RunLog {
     return news;
   }
 
-  /** Every step that ends gets its line. If a notice or an earlier step has had its result, the line names the step instead. */
+  /** If a notice or an earlier step has had the result, the line names the step instead. Empty if that line has been printed too. */
   #resultOf(
     { node, step: id = '', remark }: RunEvent & { kind: 'step-done' },
     result: string,
@@ -98,10 +98,14 @@ export class RunLog {
 
     const step = steps.get(id)?.step;
     const kind = step && kindOf(step);
-    if (step !== undefined && kind?.action !== undefined && isSameResult)
-      return `${shownActions(step).join(', ') || withoutNodeName(kind.describe(step), node)}: as above`;
+    if (step === undefined || kind?.action === undefined || !isSameResult)
+      return isSameRemark ? result.replace(remark, 'with the same restarts') : result;
 
-    return isSameRemark ? result.replace(remark, 'with the same restarts') : result;
+    const line = `${shownActions(step).join(', ') || withoutNodeName(kind.describe(step), node)}: as above`;
+    const isThird = isKnown(line);
+    this.#results.add(`${node}: ${line}`);
+
+    return isThird ? '' : line;
   }
 }
 
