@@ -60,8 +60,8 @@ describe.skipIf(!canRun)('a key that is minted for one use', () => {
       'Nothing to do: every node matches the file.',
     ]);
     expect(again.code, again.stderr).toBe(0);
-    expect(applied.stderr).toContain('its machine config');
-    expect(again.stderr).not.toContain('its machine config');
+    expect(applied.stderr).toContain('machine config sent');
+    expect(again.stderr).not.toContain('machine config sent');
     expect(minted()).toBe(2);
     for (const { stdout, stderr } of [first, applied, later, again])
       expect(stdout + stderr).not.toContain('headscale-key-');
