@@ -2,10 +2,12 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
+import { JOBS } from '../test/talos/qemu/jobs.ts';
 
 interface Job {
   readonly needs?: string | readonly string[];
   readonly uses?: string;
+  readonly with?: Readonly<Record<string, string>>;
   readonly permissions?: Readonly<Record<string, string>>;
   readonly strategy?: { readonly matrix: Readonly<Record<string, unknown>> };
   readonly steps?: readonly { readonly uses?: string; readonly run?: string }[];
@@ -48,7 +50,35 @@ test('every job of a release waits for the tests, and the draft waits for no Int
 });
 
 test.each(FILES)('%s skips no job or step, and ignores no failure', (file) => {
-  expect(textOf(file)).not.toMatch(/^[ -]*(?:if|continue-on-error):/m);
+  expect(textOf(file)).not.toMatch(/^[ -]*(?:if:(?! failure\(\)$)|continue-on-error:)/m);
+});
+
+test('only the steps that keep evidence depend on a failure', () => {
+  const conditional = FILES.flatMap((file) => Object.values(read(file).jobs))
+    .flatMap((job) => [job, ...(job.steps ?? [])])
+    .filter((part) => 'if' in part);
+
+  expect(conditional).toMatchObject([
+    { run: expect.stringContaining('main.ts evidence') },
+    { with: { path: 'tmp/evidence/' } },
+  ]);
+});
+
+test('a pull request follows the README on released Talos, and a release waits for both upgrades', () => {
+  const jobsOnTalos = (file: string, names: readonly string[]) =>
+    names.flatMap((name) => {
+      const job = read(file).jobs[name];
+
+      return job?.uses === './.github/workflows/qemu.yml' ? (job.strategy?.matrix['job'] ?? job.with?.['job']) : [];
+    });
+  const release = read('release.yml').jobs;
+
+  expect(read('readme.yml').on).toHaveProperty('pull_request');
+  expect(jobsOnTalos('readme.yml', ['readme'])).toEqual(['readme']);
+  expect(read('nightly.yml').on).toHaveProperty('schedule');
+  expect(jobsOnTalos('nightly.yml', ['talos'])).toEqual(Object.keys(JOBS));
+  expect(jobsOnTalos('release.yml', Object.keys(release))).toEqual(Object.keys(JOBS));
+  expect(jobsOnTalos('release.yml', withEarlierJobs(release, 'release'))).toEqual(['patch-upgrade', 'minor-upgrade']);
 });
 
 test.each(FILES.filter((file) => file !== 'publish.yml'))('%s pushes nothing, and creates only drafts', (file) => {

@@ -1,24 +1,29 @@
-# The scenarios for given machines, on released Talos in QEMU (docs/given-machines.md). This workflow has never run.
+# One job on released Talos in QEMU (docs/given-machines.md). Its steps are in test/talos/qemu/. This workflow has never run.
 name: Talos in QEMU
 
 on:
-  workflow_dispatch:
+  workflow_call:
+    inputs:
+      job:
+        description: readme, or a job of test/talos/qemu/jobs.ts
+        type: string
+        required: true
 
 permissions:
   contents: read
 
 env:
-  # The versions after the upgrades, and those of talosctl and kubectl. test/talos/given/qemu.yaml has those before.
-  TALOS: v1.14.1
-  KUBERNETES: v1.36.3
+  JOB: ${{ inputs.job }}
 
 defaults:
   run:
     shell: bash
 
 jobs:
-  scenarios:
+  qemu:
+    name: ${{ inputs.job }}
     runs-on: ubuntu-24.04
+    # The slow steps have shorter limits of their own, so that the evidence is still kept after a timeout.
     timeout-minutes: 120
     steps:
       - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
@@ -27,12 +32,22 @@ jobs:
       - uses: actions/setup-node@a0853c24544627f65ddf259abe73b1d18a591444 # v5.0.0
         with:
           node-version: 24
-      - name: Make room for the disks
-        run: sudo rm -rf /usr/local/lib/android /usr/share/dotnet
+      - name: Check that the runner has KVM and enough memory, which that of a private repository has not
+        run: test -e /dev/kvm && test "$(awk '/^MemTotal/ { print $2 }' /proc/meminfo)" -gt 14000000
+      - name: Install Ichor as the README says
+        run: npm run install:global
+      - name: Read the versions that init writes
+        run: node tools/run.js test/talos/qemu/main.ts versions "$JOB" | grep -E '^(TALOS|KUBERNETES)=' >>"$GITHUB_ENV"
+      - name: Make room for the disks, and add swap for the upgrades
+        run: |
+          sudo rm -rf /usr/local/lib/android /usr/share/dotnet
+          sudo fallocate --length 8G /mnt/qemu.swap
+          sudo chmod 600 /mnt/qemu.swap
+          sudo mkswap /mnt/qemu.swap
+          sudo swapon /mnt/qemu.swap
       - name: Install QEMU, talosctl and kubectl
         working-directory: ${{ runner.temp }}
         run: |
-          test -e /dev/kvm
           sudo apt-get update
           sudo apt-get install --yes --no-install-recommends ovmf qemu-system-x86 qemu-utils
           curl --fail --location --remote-name-all \
@@ -42,18 +57,20 @@ jobs:
           echo "$(cat kubectl.sha256)  kubectl" | sha256sum --check
           sudo install talosctl-linux-amd64 /usr/local/bin/talosctl
           sudo install kubectl /usr/local/bin/kubectl
-      # With the preset `maintenance`, talosctl writes unused configs into its folder, and does not wait for the machines.
       - name: Start blank machines
-        working-directory: ${{ runner.temp }}
         timeout-minutes: 15
+        run: node tools/run.js test/talos/qemu/main.ts machines "$JOB"
+      - name: Run the job, and put its report into the summary
+        timeout-minutes: 80
         run: |
-          sudo talosctl cluster create qemu --presets iso,maintenance --talos-version v1.13.9 --kubernetes-version 1.35.4 \
-            --cidr 10.5.0.0/24 --controlplanes 3 --workers 1 --memory-controlplanes 3GiB --disks virtio:20GiB
-          for address in 10.5.0.{2..5}; do
-            until talosctl get discoveredvolumes vda --insecure --nodes "$address"; do sleep 5; done
-          done
-      - name: Run the scenarios, and put the report into the summary
-        run: |
-          trap 'cat tmp/given/qemu/report.md >> "$GITHUB_STEP_SUMMARY"' EXIT
-          npm run test:talos -- --file test/talos/given/qemu.yaml --upgrade-talos "$TALOS" --upgrade-kubernetes "$KUBERNETES" \
-            --confirm erase:cp-1,erase:cp-2,erase:cp-3,erase:w-1
+          trap 'test ! -e tmp/given/qemu/report.md || cat tmp/given/qemu/report.md >>"$GITHUB_STEP_SUMMARY"' EXIT
+          node tools/run.js test/talos/qemu/main.ts run "$JOB"
+      - name: Collect the consoles, the transcript and the doctor's report, without secrets
+        if: failure()
+        run: node tools/run.js test/talos/qemu/main.ts evidence "$JOB"
+      - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
+        if: failure()
+        with:
+          name: evidence-${{ inputs.job }}
+          path: tmp/evidence/
+          retention-days: 14

@@ -12,6 +12,23 @@ jobs:
   test:
     uses: ./.github/workflows/test.yml
 
+  upgrades:
+    needs: test
+    strategy:
+      fail-fast: false
+      matrix:
+        job: [patch-upgrade, minor-upgrade]
+    uses: ./.github/workflows/qemu.yml
+    with:
+      job: ${{ matrix.job }}
+
+  # Longhorn may not fit a standard runner, so the draft does not wait for it.
+  longhorn:
+    needs: test
+    uses: ./.github/workflows/qemu.yml
+    with:
+      job: longhorn
+
   package:
     needs: test
     runs-on: ubuntu-24.04
@@ -63,7 +80,7 @@ jobs:
           docker run --rm ichor rehearse /opt/ichor/lib/node_modules/ichor/examples/demo/cluster.yaml
 
   release:
-    needs: [package, executable, image]
+    needs: [upgrades, package, executable, image]
     runs-on: ubuntu-24.04
     timeout-minutes: 10
     permissions:

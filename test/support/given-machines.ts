@@ -28,7 +28,10 @@ type Site = Pick<Place, 'folder' | 'simulation' | 'fetchImages'> & Partial<Pick<
 export interface Given extends Site {
   readonly outside: Surroundings;
   readonly said: string[];
-  run(request?: Partial<Request>, replaced?: Partial<Surroundings>): Promise<number>;
+  run(
+    request?: Partial<Request> & { readonly keepsStack?: boolean },
+    replaced?: Partial<Surroundings>,
+  ): Promise<number>;
   /** A file of the run's folder. */
   read(name: string): string;
 }
@@ -57,7 +60,7 @@ export async function handOver(site: Site, name = 'run'): Promise<Given> {
   const { simulation, machines } = site;
   const [{ clock }, folder] = [simulation, join(site.folder, name)];
   const read = (file: string): string => readFileSync(join(folder, file), 'utf8');
-  const testFile = () => readTestFile(join(site.folder, 'cluster.yaml'));
+  const testFile = (keepsStack = false) => readTestFile(join(site.folder, 'cluster.yaml'), undefined, { keepsStack });
   // An RSA key would take longer than most of these tests.
   const bundle = await generateBundle({
     talos: 'v1.13.9',
@@ -92,6 +95,10 @@ export async function handOver(site: Site, name = 'run'): Promise<Given> {
     say: (line) => void said.push(line),
   };
   const run: Given['run'] = async (request, replaced) =>
-    runOnGiven(await testFile(), { confirm: [], at: {}, upgrades: {}, ...request }, { ...outside, ...replaced });
+    runOnGiven(
+      await testFile(request?.keepsStack),
+      { confirm: [], at: {}, upgrades: {}, only: [], ...request },
+      { ...outside, ...replaced },
+    );
   return { ...site, outside, said, read, run };
 }

@@ -15,6 +15,7 @@ import { readTestFile, renderFile } from '../../talos/given/test-file.ts';
 import { ichorEnvironment } from '../../talos/given/this-computer.ts';
 import { takeBack } from '../../talos/lab/lent-nodes.ts';
 import { openSimulatedBackend } from '../../talos/lab/simulated-backend.ts';
+import { consentsFor, JOBS } from '../../talos/qemu/jobs.ts';
 
 const NODE = {
   role: 'controlplane',
@@ -46,7 +47,7 @@ test("the lab's container and machine pass every scenario, and the lab can use t
 
   expect(await given.run({ confirm: ['erase:cp-1', 'vm-1'], upgrades }), given.said.join('\n')).toBe(0);
 
-  expect(given.read('report.md')).toMatch(/^7 passed\.[^]*cp-1 was skipped, since it is a container/m);
+  expect(given.read('report.md')).toMatch(/^7 passed, 2 skipped\.[^]*cp-1 was skipped, since it is a container/m);
   expect(given.read('report.md')).toContain('last pod probe: pod traffic, Services and DNS work on');
   // From the medium, and for the install, the upgrade, the reboot and the restore.
   expect(lab.vm.boots()).toBe(5);
@@ -74,7 +75,7 @@ test('a run that is stopped in each scenario goes on there, and a run with other
   expect(await given.run(), given.said.join('\n')).toBe(0);
 
   expect(given.said.filter((line) => line === 'backup: started')).toHaveLength(1);
-  expect(given.read('report.md')).toMatch(/^5 passed, 2 skipped\.[^]*is a container[^]*--upgrade-kubernetes/m);
+  expect(given.read('report.md')).toMatch(/^5 passed, 4 skipped\.[^]*is a container[^]*--upgrade-kubernetes/m);
   const other = await handOver(lab, 'other');
   writeFileSync(join(other.outside.folder, 'progress.json'), given.read('progress.json'));
   await expect(other.run(request)).rejects.toThrow('cp-1 does not answer in maintenance mode');
@@ -96,7 +97,7 @@ test('each scenario fails if Ichor only says that it has done the work', async (
   }
   expect(await given.run({}, { about: 'Another commit' }), given.said.join('\n')).toBe(0);
   expect(given.read('report.md').match(/in an earlier run: Simulated/g)).toHaveLength(6);
-  expect(given.read('report.md')).toMatch(/^7 passed\.[^]*A failed attempt of reboot/m);
+  expect(given.read('report.md')).toMatch(/^7 passed, 2 skipped\.[^]*A failed attempt of reboot/m);
 });
 
 test('the disks are listed, and even a blank one needs consent', async () => {
@@ -189,7 +190,7 @@ test('the report of a failure has its cause, and no secret', async () => {
 
   expect(await given.run(CONFIRMED, { ichor, secrets: ['variable-4711'] })).toBe(3);
 
-  expect(given.read('report.md')).toMatch(/^1 failed, 6 not run\.[^]*the cause/m);
+  expect(given.read('report.md')).toMatch(/^1 failed, 8 not run\.[^]*the cause/m);
   const written = [given.read('report.md'), given.read('progress.json'), ...given.said].join('\n');
   for (const secret of secrets) expect(written).not.toContain(secret);
 });
@@ -267,15 +268,73 @@ test("Ichor gets the proxy, and no way to the user's files or stores", () => {
   expect(Object.values(env).filter((value) => !value?.startsWith('/run/'))).toEqual(['proxy']);
 });
 
-test("the workflow's cluster file, versions and consents pass the guards", async () => {
-  const workflow = readFileSync('.github/workflows/qemu.yml', 'utf8');
-  const file = parse(readFileSync('test/talos/given/qemu.yaml', 'utf8'));
-  const { TALOS: talos, KUBERNETES: kubernetes } = parse(workflow).env;
-  const given = await blankMachines(file);
-  const request = { confirm: workflow.match(/erase:[\w-]+/g) ?? [], upgrades: { talos, kubernetes } };
+test('a kept stack has absolute paths and no secret, and what cannot be kept is named', async () => {
+  const password = { file: 'git.token' };
+  const files: Record<string, object> = {
+    '/ops/cluster.yaml': {
+      ...FILE,
+      extends: 'base/base.yaml',
+      gitops: {
+        flux: { repo: 'https://git.test/ops', manifests: ['flux.yaml'], credentials: { username: 'git', password } },
+      },
+      features: { 'local-path': { install: true }, zfs: true },
+      volumes: { data: { disk: { serial: 'S2' } } },
+      backup: { to: 's3://theirs/home' },
+    },
+    '/ops/base/base.yaml': {
+      network: { kubeProxy: false, cni: { cilium: { values: ['values.yaml', { a: password }] } } },
+    },
+    '/ops/base/values.yaml': { hubble: { enabled: false } },
+    '/ops/flux.yaml': {},
+  };
+  const readFile = (path: string) => files[path] && stringify(files[path]);
 
-  expect(await given.run(request, stoppingAt('bring-up'))).toBe(130);
-  expect(workflow).toContain(`--talos-version ${file.talos} `);
+  const { content, leftOut, variables } = await readTestFile('/ops/cluster.yaml', readFile, { keepsStack: true });
+
+  expect(content).toMatchObject({
+    network: { kubeProxy: false, cni: { cilium: { values: ['/ops/base/values.yaml', { a: password }] } } },
+    gitops: { flux: { manifests: ['/ops/flux.yaml'], credentials: { password: { env: 'STACK_SECRET_1' } } } },
+    features: { 'local-path': { install: true } },
+    nodes: { 'cp-1': { volumes: { data: { disk: { serial: 'S2' } } } } },
+  });
+  expect([...variables]).toEqual([['STACK_SECRET_1', { kind: 'file', path: '/ops/git.token' }]]);
+  expect(leftOut).toEqual(['backup', 'features.zfs']);
+});
+
+test.each(EXAMPLES)('the stack of %s can be kept, without its backups, power control and VMs', async (path) => {
+  const { cluster } = await readTestFile(path, undefined, { keepsStack: true });
+
+  expect(
+    [cluster.backup, cluster.keep, ...cluster.nodes.flatMap(({ proxmox, power }) => [proxmox, power])].filter(Boolean),
+  ).toEqual([]);
+});
+
+test('with a kept stack, a disk that a volume may take is not called kept, and the run goes on only with the flag', async () => {
+  const file = {
+    ...FILE,
+    volumes: { data: { disk: { serial: 'S2' } } },
+    gitops: { flux: { repo: 'https://git.test/ops' } },
+  };
+  const given = await blankMachines(file, withDisks({ S1: undefined, S2: undefined }));
+
+  await expectRefusal(given, given.run({ keepsStack: true }), /each disk that a volume selects/);
+  expect(given.said.join('\n')).toMatch(/AT RISK .*sdb/);
+
+  expect(await given.run({ ...CONFIRMED, keepsStack: true, only: ['backup', 'restore'] }), given.said.join('\n')).toBe(
+    0,
+  );
+  expect(given.read('report.md')).toMatch(/^3 passed, 6 skipped/m);
+  expect(given.read('report.md')).toMatch(/Flux has applied .*the volume data of cp-1 is ready/);
+  await expect(given.run()).rejects.toThrow('installed with --keep-stack');
+  await expect(given.run({ only: ['reboots'] })).rejects.toThrow('which is not a scenario');
+});
+
+test.each(Object.entries(JOBS))("the workflow's job %s passes, and skips none of its scenarios", async (_, job) => {
+  const given = await blankMachines(job.file);
+
+  expect(await given.run({ ...job, confirm: consentsFor(job) }), given.said.join('\n')).toBe(0);
+
+  for (const name of job.only) expect(given.read('report.md')).toContain(`| ${name} | passed |`);
 });
 
 test('the code imports nothing of the lab, not even indirectly', async () => {

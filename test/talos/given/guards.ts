@@ -34,6 +34,17 @@ export function refuseOtherRun(cluster: TestCluster): void {
     );
 }
 
+/** The CNI and the volumes of installed nodes cannot be exchanged. */
+export function refuseOtherStack({ progress, file }: TestCluster): void {
+  const hasStack = progress.keepsStack === true;
+  if (hasStack === file.keepsStack) return;
+
+  throw refusal(
+    `the nodes were installed ${hasStack ? 'with' : 'without'} --keep-stack`,
+    'Continue in the same way, or wipe all nodes first.',
+  );
+}
+
 /** Only a machine in maintenance mode answers without credentials. Every other node must have the secrets that this run has made. */
 export async function findBlankNodes(
   cluster: TestCluster,
@@ -93,10 +104,12 @@ export async function checkDisks(cluster: TestCluster, { node, address, witness 
   const documents = configOf(file.cluster, node)?.documents?.() ?? [];
   const chosen = resolveInstallDisk(documents.map((document) => stringify(document)).join('---\n'), disks);
   const target = chosen.kind === 'found' ? chosen.disk.devPath : undefined;
+  const otherFate = hasDataVolumes(cluster, node) ? 'AT RISK' : 'kept  ';
+
   for (const disk of disks) {
     const holds = [...disk.contents, ...(disk.foreign ?? [])].join(', ') || 'no known content';
     outside.say(
-      `  ${disk.devPath === target ? 'ERASED' : 'kept  '}  ${describeDisk(disk)}; ${disk.isUnread ? 'not read by Talos' : `holds ${holds}`}`,
+      `  ${disk.devPath === target ? 'ERASED' : otherFate}  ${describeDisk(disk)}; ${disk.isUnread ? 'not read by Talos' : `holds ${holds}`}`,
     );
   }
   if (target === undefined)
@@ -118,6 +131,13 @@ export async function checkDisks(cluster: TestCluster, { node, address, witness 
         'Unplug that disk, or make it the install disk.',
       );
   }
+}
+
+/** Talos formats a disk that looks empty for any volume whose selector matches it. */
+function hasDataVolumes({ file }: TestCluster, node: NodeSpec): boolean {
+  const documents = configOf(file.cluster, node)?.documents?.() ?? [];
+
+  return documents.some((document) => String(at(document, 'kind')).endsWith('VolumeConfig'));
 }
 
 /** Talos answers before it has read its disks, and an unread one may have Talos' partitions. A container sees its host's disks, and uses none. */
@@ -146,14 +166,21 @@ function refuseOtherMachine(node: NodeSpec, { address, platform, identity }: Sur
 }
 
 /** Even a disk without known content may hold data, so every node needs `erase:NODE`, besides what the plan asks for. */
-export function requireConsents(plan: Plan, blank: readonly BlankNode[], given: ReadonlySet<string>): void {
+export function requireConsents(
+  cluster: TestCluster,
+  plan: Plan,
+  blank: readonly BlankNode[],
+  given: ReadonlySet<string>,
+): void {
   const errors = barringFindings(plan).map(({ message }) => message);
   if (errors.length > 0) throw refusal(errors.join('\n'), 'Correct the file or the machines.');
   const losses = new Map<ConsentToken, string>([
-    ...blank.map(
-      ({ node: { name } }) =>
-        [`erase:${name}`, `${name} gets the test cluster, and loses what its install disk or container holds`] as const,
-    ),
+    ...blank.map(({ node }) => {
+      const volumes = hasDataVolumes(cluster, node) ? ', and each disk that a volume selects' : '';
+      const loss = `${node.name} gets the test cluster, and loses what its install disk or container holds${volumes}`;
+
+      return [`erase:${node.name}`, loss] as const;
+    }),
     ...(plan.consents ?? [])
       .filter(({ need }) => need === 'required')
       .map((consent) => [consentToken(consent), consent.loss] as const),

@@ -14,6 +14,16 @@ export const NETWORK_KEYS = words(
 export const NODE_KEYS = words(`role address mac uuid serial gateway nameservers timeservers link links
   platform hardware install image rebootMode talos patches`);
 
+/** What `--keep-stack` keeps too. Features select their nodes by labels, and tolerate their taints. */
+export const STACK = {
+  clusterKeys: words('features gitops bootstrap chartLogins'),
+  networkKeys: words('cni kubeProxy'),
+  nodeKeys: words('features volumes labels taints'),
+  patchPaths: words('cluster.network.cni cluster.proxy machine.kubelet.extraMounts machine.nodeLabels'),
+  patchKinds: words(`KubeFlannelCNIConfig KubeProxyConfig VolumeConfig UserVolumeConfig RawVolumeConfig
+    SwapVolumeConfig`),
+} as const;
+
 const PATCH_PATHS =
   words(`machine.install.disk machine.install.diskSelector machine.install.wipe machine.registries machine.time
   machine.env machine.kernel machine.sysctls machine.sysfs machine.features.hostDNS machine.kubelet.nodeIP machine.kubelet.extraConfig
@@ -70,7 +80,10 @@ function isExtensionLeft(name: string, { platform, talos, image: { arch } }: Nod
 }
 
 /** The text of each document that has something to keep. */
-export function keptPatches(text: string, leftOut: Set<string>): readonly string[] {
+export function keptPatches(text: string, leftOut: Set<string>, keepsStack: boolean): readonly string[] {
+  const kinds = [...PATCH_KINDS, ...(keepsStack ? STACK.patchKinds : [])];
+  const paths = [...PATCH_PATHS, ...(keepsStack ? STACK.patchPaths : [])];
+
   return parseAllDocuments(text, { intAsBigInt: true }).flatMap((document) => {
     const { contents, errors } = document;
     if (errors.length > 0 || !isMap(contents)) {
@@ -79,21 +92,21 @@ export function keptPatches(text: string, leftOut: Set<string>): readonly string
     }
     if (contents.has('kind')) {
       const kind = String(document.get('kind'));
-      if (PATCH_KINDS.includes(kind)) return [String(document)];
+      if (kinds.includes(kind)) return [String(document)];
       leftOut.add(`patch ${kind}`);
       return [];
     }
-    return prune(contents, '', leftOut) ? [String(document)] : [];
+    return prune(contents, '', paths, leftOut) ? [String(document)] : [];
   });
 }
 
 /** Returns whether anything stays. */
-function prune(map: YAMLMap, prefix: string, leftOut: Set<string>): boolean {
+function prune(map: YAMLMap, prefix: string, paths: readonly string[], leftOut: Set<string>): boolean {
   map.items = map.items.filter(({ key, value }) => {
     const path = prefix + String(key);
-    if (PATCH_PATHS.includes(path)) return true;
-    if (isMap(value) && PATCH_PATHS.some((kept) => kept.startsWith(`${path}.`)))
-      return prune(value, `${path}.`, leftOut);
+    if (paths.includes(path)) return true;
+    if (isMap(value) && paths.some((kept) => kept.startsWith(`${path}.`)))
+      return prune(value, `${path}.`, paths, leftOut);
     leftOut.add(`patch ${path}`);
     return false;
   });

@@ -8,16 +8,17 @@ import { parseArgs } from 'node:util';
 import { IchorError, messageOf } from '../../../src/base/errors.ts';
 import { isProcessAlive, tryFileLock } from '../../../src/base/file-lock.ts';
 import { optional } from '../../../src/base/record.ts';
+import { readTextFileIfThere } from '../../../src/base/text-file.ts';
 import { runOnGiven, type Request } from './sequence.ts';
 import { readTestFile } from './test-file.ts';
 import { thisComputer } from './this-computer.ts';
 
 const USAGE = `usage: npm run test:talos -- --file cluster.yaml [--confirm ACTION:SUBJECT,…] [--at NODE=IP,…]
-         [--upgrade-talos VERSION] [--upgrade-kubernetes VERSION]`;
+         [--upgrade-talos VERSION] [--upgrade-kubernetes VERSION] [--keep-stack] [--only SCENARIO,…]`;
 
 async function main(signal: AbortSignal): Promise<number> {
-  const { path, request } = readArguments();
-  const file = await readTestFile(path);
+  const { path, keepsStack, request } = readArguments();
+  const file = await readTestFile(path, readTextFileIfThere, { keepsStack });
   const root = fileURLToPath(new URL('../../..', import.meta.url));
   const folder = resolve(root, process.env['ICHOR_GIVEN_RUNS'] ?? 'tmp/given', encodeURIComponent(file.cluster.name));
   mkdirSync(folder, { recursive: true, mode: 0o700 });
@@ -38,18 +39,20 @@ async function main(signal: AbortSignal): Promise<number> {
   }
 }
 
-function readArguments(): { readonly path: string; readonly request: Request } {
+function readArguments(): { readonly path: string; readonly keepsStack: boolean; readonly request: Request } {
   const [text, list] = [{ type: 'string' }, { type: 'string', multiple: true }] as const;
   const options = {
     file: { ...text, short: 'f' },
     confirm: list,
     at: list,
+    only: list,
+    'keep-stack': { type: 'boolean' } as const,
     'upgrade-talos': text,
     'upgrade-kubernetes': text,
   };
   try {
     const { values } = parseArgs({ options });
-    const items = (flag: 'at' | 'confirm') => (values[flag] ?? []).flatMap((value) => value.split(','));
+    const items = (flag: 'at' | 'confirm' | 'only') => (values[flag] ?? []).flatMap((value) => value.split(','));
     const version = <Part extends 'talos' | 'kubernetes'>(part: Part, value?: string) =>
       optional(part, value?.replace(/^v?/, 'v'));
     const pairs = items('at').map((pair) => pair.split('='));
@@ -60,7 +63,9 @@ function readArguments(): { readonly path: string; readonly request: Request } {
     };
     // npm runs scripts in the checkout, and names the user's folder in INIT_CWD.
     const path = resolve(process.env['INIT_CWD'] ?? '.', values.file ?? '');
-    return { path, request: { confirm: items('confirm'), at: Object.fromEntries(pairs), upgrades } };
+    const request = { confirm: items('confirm'), at: Object.fromEntries(pairs), upgrades, only: items('only') };
+
+    return { path, keepsStack: values['keep-stack'] === true, request };
   } catch (cause) {
     throw new IchorError('invalid-input', messageOf(cause), { hint: USAGE, cause });
   }

@@ -73,12 +73,14 @@ export function withoutSecrets(cluster: TestCluster, text: string): string {
       values.filter(({ path }) => !isShownWhole({ document: LEGACY_KIND, keys: path.map(String), origin: 'file' }, '')),
     );
   const bundle = parseBundle(readFileSync(cluster.path('secrets.yaml'), 'utf8'));
-  const redactor = createRedactor([
-    ...secretValuesOf(bundle),
-    ...cluster.outside.secrets,
-    ...inPatches.map((value) => value.text),
-  ]);
-  const redacted = replaceQuotedSecrets(redactor.redact(text), REDACTED).replaceAll(cluster.outside.folder, '.');
+  const secrets = [...secretValuesOf(bundle), ...cluster.outside.secrets, ...inPatches.map((value) => value.text)];
+
+  return redact(text, secrets).replaceAll(cluster.outside.folder, '.');
+}
+
+/** Removes these values, and whatever else looks like a secret. */
+export function redact(text: string, secrets: readonly string[]): string {
+  const redacted = replaceQuotedSecrets(createRedactor(secrets).redact(text), REDACTED);
   // The end of an unknown key is not known, so the text ends where one begins.
   const offsets = secretsByShape(redacted).map(({ offset }) => offset);
   return offsets.length === 0 ? redacted : redacted.slice(0, Math.min(...offsets)) + REDACTED;

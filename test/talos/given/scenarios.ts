@@ -3,10 +3,12 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { isContainer } from '../../../src/catalog/platforms.ts';
+import { minorOf } from '../../../src/catalog/version.ts';
 import { assertHealthy, COMPONENTS, jsonOf } from '../shared/facts.ts';
 import { at, isReady } from '../shared/fields.ts';
 import type { Witness } from '../shared/witness.ts';
-import type { Progress, TestCluster } from './test-cluster.ts';
+import { assertStackRuns, rebootWithClaim, storageClasses } from './stack.ts';
+import { BOOT_ID, type Progress, type TestCluster } from './test-cluster.ts';
 
 export interface Stage {
   readonly cluster: TestCluster;
@@ -36,17 +38,36 @@ export const SCENARIOS: readonly GivenScenario[] = [
     run: upgradeTalos,
   },
   {
+    name: 'talos-revert',
+    whySkipped({ cluster: { progress, upgradable } }) {
+      const target = progress.versions.talos;
+      if (target === undefined) return 'Talos was not upgraded';
+
+      return upgradable.every(({ talos }) => minorOf(talos) === minorOf(target))
+        ? undefined
+        : 'the upgrade was to another minor version';
+    },
+    run: revertTalos,
+  },
+  {
     name: 'kubernetes-upgrade',
     whySkipped: ({ upgrades }) =>
       upgrades.kubernetes === undefined ? 'no version was given with --upgrade-kubernetes' : undefined,
     run: upgradeKubernetes,
   },
   { name: 'reboot', run: reboot },
+  {
+    name: 'storage',
+    whySkipped: ({ cluster }) =>
+      storageClasses(cluster.file.cluster).length === 0
+        ? 'it needs --keep-stack, and local-path or Longhorn'
+        : undefined,
+    run: keepFilesThroughReboots,
+  },
   { name: 'backup', run: backUp },
   { name: 'restore', run: restore },
 ];
 
-const BOOT_ID = '/proc/sys/kernel/random/boot_id';
 const LABEL = 'example.org/tested';
 const SECRET = '/api/v1/namespaces/default/secrets/in-backup';
 
@@ -62,6 +83,7 @@ export async function assertSettled({ cluster, witness }: Stage): Promise<void> 
     }
     const dns = await witness.get('/apis/apps/v1/namespaces/kube-system/deployments/coredns');
     assert.ok(Number(at(dns, 'status', 'readyReplicas')) > 0, 'no pod of CoreDNS is ready');
+    if (cluster.file.keepsStack) await assertStackRuns({ cluster, witness });
     await cluster.ichor(['plan']);
   });
 }
@@ -78,10 +100,16 @@ async function assertReported(witness: Witness, name: string): Promise<void> {
 
 /** Workers join a running cluster, so a fault of the control planes costs no worker its disk. */
 async function bringUp(stage: Stage): Promise<string> {
-  const { nodes, controlPlanes } = stage.cluster;
-  if (nodes.length > controlPlanes.length) await apply(stage, ...stage.atFlags, '--node', controlPlanes.join(','));
+  const { nodes, controlPlanes, file } = stage.cluster;
+
+  // The pods of a kept stack may need the workers.
+  if (nodes.length > controlPlanes.length && !file.keepsStack)
+    await apply(stage, ...stage.atFlags, '--node', controlPlanes.join(','));
   await apply(stage, ...stage.atFlags);
-  return `every Node is Ready, and etcd's members are ${controlPlanes.join(', ')}`;
+
+  const members = `every Node is Ready, and etcd's members are ${controlPlanes.join(', ')}`;
+
+  return file.keepsStack ? `${members}; ${await stage.cluster.eventually(() => assertStackRuns(stage))}` : members;
 }
 
 async function changeSettings(stage: Stage): Promise<string> {
@@ -115,6 +143,7 @@ async function changeSettings(stage: Stage): Promise<string> {
 
 async function upgradeTalos(stage: Stage): Promise<string> {
   const { nodes, upgradable } = stage.cluster;
+  stage.cluster.progress.isReverted = false;
   await upgrade(stage, 'talos');
   const left = nodes.filter((node) => !upgradable.includes(node));
   return [
@@ -123,6 +152,18 @@ async function upgradeTalos(stage: Stage): Promise<string> {
       (node) => `${node.name} was skipped, since it ${isContainer(node) ? 'is a container' : 'has its own installer'}`,
     ),
   ].join('; ');
+}
+
+/** Puts the earlier version back into the file, as a user does after a bad patch release. */
+async function revertTalos(stage: Stage): Promise<string> {
+  const { cluster } = stage;
+
+  cluster.progress.isReverted = true;
+  cluster.saveProgress();
+  cluster.writeFile();
+  await apply(stage, '--confirm', cluster.upgradable.map(({ name }) => `downgrade:${name}`).join(','));
+
+  return cluster.upgradable.map(({ name, talos }) => `${name} went back to ${talos}`).join('; ');
 }
 
 async function upgradeKubernetes(stage: Stage): Promise<string> {
@@ -155,20 +196,19 @@ async function reboot({ cluster, witness }: Stage): Promise<string> {
     ...machines,
     ...cluster.controlPlanes,
   ];
-  // A container has the boot id of its host, but Talos creates its resources anew at each start.
-  const bootOf = async (name: string): Promise<string | undefined> =>
-    machines.includes(name)
-      ? witness.readFile(name, BOOT_ID)
-      : (await witness.resources(name, 'runtime', 'Versions.runtime.talos.dev'))[0]?.created;
-  const boots = () => Promise.all(cluster.nodes.map(({ name }) => bootOf(name)));
-  const before = await boots();
 
-  await cluster.ichor(['reboot', chosen, '--yes', '--confirm', `reboot:${chosen}`]);
+  await cluster.reboot(witness, chosen);
 
-  const after = await boots();
-  const rebooted = cluster.nodes.filter((_, index) => before[index] !== after[index]).map(({ name }) => name);
-  assertIs('the rebooted node', rebooted.join(', ') || 'none', chosen);
   return `${chosen} has rebooted, and no other node has`;
+}
+
+async function keepFilesThroughReboots(stage: Stage): Promise<string> {
+  const seen: string[] = [];
+
+  for (const name of storageClasses(stage.cluster.file.cluster))
+    seen.push(`a file on a claim of ${name} has outlived a reboot of ${await rebootWithClaim(stage, name)}`);
+
+  return seen.join('; ');
 }
 
 async function backUp({ cluster, witness }: Stage): Promise<string> {

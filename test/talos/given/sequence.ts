@@ -3,7 +3,14 @@ import { writeFileSync } from 'node:fs';
 import { IchorError, messageOf } from '../../../src/base/errors.ts';
 import { compareVersions } from '../../../src/catalog/version.ts';
 import { GivenConsents } from '../../../src/lifecycle/core/consent/given-consents.ts';
-import { checkDisks, findBlankNodes, refuseOtherRun, refuseUsedAddresses, requireConsents } from './guards.ts';
+import {
+  checkDisks,
+  findBlankNodes,
+  refuseOtherRun,
+  refuseOtherStack,
+  refuseUsedAddresses,
+  requireConsents,
+} from './guards.ts';
 import { readHardware, renderReport, summaryOf, withoutSecrets } from './report.ts';
 import { assertSettled, SCENARIOS, type GivenScenario, type Stage } from './scenarios.ts';
 import { TestCluster, type Result, type Surroundings } from './test-cluster.ts';
@@ -14,6 +21,8 @@ export interface Request {
   /** The present addresses of blank nodes, where they differ from the file. */
   readonly at: Readonly<Record<string, string>>;
   readonly upgrades: Stage['upgrades'];
+  /** The scenarios to run after the bring-up. An empty list stands for all. */
+  readonly only: readonly string[];
 }
 
 /** Resolves with the exit code. Rejects only before the first change. */
@@ -30,7 +39,11 @@ export async function runOnGiven(file: TestFile, request: Request, outside: Surr
     /failed|interrupted/.test(cluster.progress.results[name]?.state ?? ''),
   );
   let isGood = true;
-  for (const scenario of new Set([...unfinished, ...SCENARIOS])) isGood &&= await attempt(scenario, stage);
+  for (const scenario of new Set([...unfinished, ...SCENARIOS])) {
+    const isChosen = request.only.length === 0 || scenario.name === 'bring-up' || request.only.includes(scenario.name);
+
+    isGood &&= await attempt(scenario, stage, isChosen || unfinished.includes(scenario));
+  }
 
   outside.say(`\n${summaryOf(cluster.progress)}. The report is ${cluster.path('report.md')}`);
   outside.say(
@@ -42,7 +55,16 @@ export async function runOnGiven(file: TestFile, request: Request, outside: Surr
   return outside.signal.aborted ? 130 : 3;
 }
 
-function checkRequest({ nodes, upgradable, file }: TestCluster, { at, upgrades }: Request): void {
+function checkRequest({ nodes, upgradable, file }: TestCluster, { at, upgrades, only }: Request): void {
+  const names = SCENARIOS.map(({ name }) => name);
+  const unknown = only.find((name) => !names.includes(name));
+  if (unknown !== undefined)
+    throw new IchorError('invalid-input', `--only names ${unknown}, which is not a scenario`, {
+      hint: `The scenarios are ${names.join(', ')}.`,
+    });
+  if (only.includes('restore') && !only.includes('backup'))
+    throw new IchorError('invalid-input', 'the restore needs a backup', { hint: 'Add `backup` to --only.' });
+
   for (const name of Object.keys(at))
     if (!nodes.some((node) => node.name === name))
       throw new IchorError('invalid-input', `--at names ${name}, which is not a node of the file`);
@@ -61,6 +83,7 @@ async function admit(cluster: TestCluster, request: Request): Promise<Stage> {
   const { nodes, outside } = cluster;
   const blank = await findBlankNodes(cluster, request.at);
   if (blank.length === nodes.length) cluster.progress = cluster.noProgress();
+  refuseOtherStack(cluster);
   cluster.writeFile();
   const { words } = new GivenConsents(request.confirm, nodes);
   // Other consents would switch off checks that the run is meant to test.
@@ -80,13 +103,14 @@ async function admit(cluster: TestCluster, request: Request): Promise<Stage> {
     const { text } = await cluster.ichor(['apply', '--dry-run', '--output', 'json', ...atFlags], [2, 4]);
     const { plan } = JSON.parse(/^\{$[^]*?^\}$/m.exec(text)?.[0] ?? '{}');
     if (plan === undefined) throw new IchorError('refused', `Ichor makes no plan for the test cluster:\n${text}`);
-    requireConsents(plan, blank, words);
+    requireConsents(cluster, plan, blank, words);
     cluster.progress.results['bring-up'] = { state: 'interrupted', text: 'some nodes are blank' };
   }
   const { versions, results } = cluster.progress;
   const upgrades = { ...versions, ...request.upgrades };
   for (const part of ['talos', 'kubernetes'] as const)
     if (upgrades[part] !== versions[part]) delete results[`${part}-upgrade`];
+  if (upgrades.talos !== versions.talos) delete results['talos-revert'];
   const addresses = new Map(nodes.map((node) => [node.name, addressOf(node)]));
   return {
     cluster,
@@ -98,7 +122,7 @@ async function admit(cluster: TestCluster, request: Request): Promise<Stage> {
 }
 
 /** Returns whether the run can go on. The report is current at every moment, since the run may be killed. */
-async function attempt(scenario: GivenScenario, stage: Stage): Promise<boolean> {
+async function attempt(scenario: GivenScenario, stage: Stage, isChosen: boolean): Promise<boolean> {
   const [{ name }, { cluster }] = [scenario, stage];
   const { outside, progress } = cluster;
   const record = (result: Result, said = `${result.state}: ${result.text}`): void => {
@@ -108,7 +132,10 @@ async function attempt(scenario: GivenScenario, stage: Stage): Promise<boolean> 
     writeFileSync(cluster.path('report.md'), renderReport(cluster));
     outside.say(`${name}: ${said}`);
   };
-  const [earlier, why, start] = [progress.results[name], scenario.whySkipped?.(stage), outside.now()];
+  const earlier = progress.results[name];
+  const why = isChosen ? scenario.whySkipped?.(stage) : '--only does not name it';
+  const start = outside.now();
+
   if (earlier?.state === 'passed') record(earlier, 'passed in an earlier run');
   else if (why !== undefined) record({ state: 'skipped', text: why });
   else {

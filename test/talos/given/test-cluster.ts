@@ -1,4 +1,5 @@
 /** The cluster that a run makes, and its folder: its file, its own secrets, and how far the run has come. */
+import assert from 'node:assert/strict';
 import { appendFileSync, existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fieldsOf, listField } from '../../../src/base/record.ts';
@@ -18,7 +19,7 @@ export interface Surroundings extends Operator {
   readonly signal: AbortSignal;
   /** The commit and the system, for the report. */
   readonly about: string;
-  /** The values of the file's `variables`. */
+  /** The values of the secrets that the file refers to. */
   readonly secrets: readonly string[];
   /** It has the credentials of the test cluster. */
   witness(addressOf: (node: string) => string): Promise<Witness>;
@@ -48,11 +49,15 @@ export interface Progress {
   /** The targets of the upgrades that have begun. */
   readonly versions: { talos?: string; kubernetes?: string };
   readonly hardware: Record<string, string>;
+  readonly keepsStack?: boolean;
+  /** Set once the revert of the Talos upgrade has begun. */
+  isReverted?: boolean;
   backup?: string;
   /** What Ichor's last pod probe said. A command succeeds even if the probe cannot run, or has always failed. */
   probe?: string;
 }
 
+export const BOOT_ID = '/proc/sys/kernel/random/boot_id';
 export const AGE_KEY = 'home/.config/sops/age/keys.txt';
 
 export class TestCluster {
@@ -82,7 +87,7 @@ export class TestCluster {
     const nodes = this.nodes
       .map((node) => `${node.name}=${claimedAddresses(this.file.cluster, node).join('+')}`)
       .sort();
-    return { nodes, results: {}, failures: [], versions: {}, hardware: {} };
+    return { nodes, results: {}, failures: [], versions: {}, hardware: {}, keepsStack: this.file.keepsStack };
   }
 
   saveProgress(): void {
@@ -99,7 +104,9 @@ export class TestCluster {
   }
 
   talosOf(node: NodeSpec): string {
-    return this.upgradable.includes(node) ? (this.progress.versions.talos ?? node.talos) : node.talos;
+    const isUpgraded = this.upgradable.includes(node) && this.progress.isReverted !== true;
+
+    return isUpgraded ? (this.progress.versions.talos ?? node.talos) : node.talos;
   }
 
   /** Keys that exist are never replaced: they may be the only way into the nodes. */
@@ -143,6 +150,25 @@ export class TestCluster {
     if (outcome.code !== null && codes.includes(outcome.code)) return outcome;
     const last = [...new Set(outcome.text.split('\n'))].slice(-40).join('\n');
     throw new Error(`\`ichor ${args.join(' ')}\` ended with ${outcome.code ?? 'a signal'}\n${last}`);
+  }
+
+  /** Reboots a node, and checks that it alone has booted again. */
+  async reboot(witness: Witness, chosen: string): Promise<void> {
+    // A container has the boot id of its host, but Talos creates its resources anew at each start.
+    const readBoot = async (node: NodeSpec): Promise<string | undefined> =>
+      isContainer(node)
+        ? (await witness.resources(node.name, 'runtime', 'Versions.runtime.talos.dev'))[0]?.created
+        : witness.readFile(node.name, BOOT_ID);
+    const before = await Promise.all(this.nodes.map(readBoot));
+
+    await this.ichor(['reboot', chosen, '--yes', '--confirm', `reboot:${chosen}`]);
+
+    const after = await Promise.all(this.nodes.map(readBoot));
+    const rebooted = this.nodes.filter((_, index) => before[index] !== after[index]).map(({ name }) => name);
+    assert.ok(
+      rebooted.join() === chosen,
+      `the rebooted node is ${rebooted.join(', ') || 'none'}, and should be ${chosen}`,
+    );
   }
 
   /** Repeats a check for five minutes, since Kubernetes and slow machines report some changes late. */

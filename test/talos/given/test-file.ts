@@ -1,4 +1,4 @@
-/** Derives the test cluster's file from the user's. It refers to no other file, and Ichor never sees the original. */
+/** Derives the test cluster's file from the user's. Ichor never sees the original, and only a kept stack refers to files beside it. */
 import { stringify } from 'yaml';
 import { IchorError } from '../../../src/base/errors.ts';
 import { fieldsOf, type Fields } from '../../../src/base/record.ts';
@@ -10,37 +10,52 @@ import { parseSecretReference } from '../../../src/spec/secret-reference.ts';
 import { plainValue } from '../../../src/spec/tree.ts';
 import { at } from '../shared/fields.ts';
 import { apiServerAt } from '../shared/witness.ts';
-import { CLUSTER_KEYS, keptImage, keptKeys, keptPatches, NETWORK_KEYS, NODE_KEYS } from './kept-settings.ts';
+import { CLUSTER_KEYS, keptImage, keptKeys, keptPatches, NETWORK_KEYS, NODE_KEYS, STACK } from './kept-settings.ts';
+import { StackMover } from './kept-stack.ts';
 
 export interface TestFile {
   readonly content: Fields;
   readonly cluster: Cluster;
+  /** Whether it has the CNI, GitOps, features and volumes of the user's file. */
+  readonly keepsStack: boolean;
   /** The names of the settings that the test cluster does not get. */
   readonly leftOut: readonly string[];
-  /** The secrets of the kept patches, by the environment variable from which `content` takes each. */
+  /** The secrets of the kept settings, by the environment variable from which `content` takes each. */
   readonly variables: ReadonlyMap<string, SecretReference>;
 }
 
-export async function readTestFile(path: string, readFile: ReadFile = readTextFileIfThere): Promise<TestFile> {
+export async function readTestFile(
+  path: string,
+  readFile: ReadFile = readTextFileIfThere,
+  { keepsStack = false } = {},
+): Promise<TestFile> {
   const original = await load(path, readFile);
   const { tree } = readLayers(path, readFile);
   const { nodes: entries, network, ...top } = fieldsOf(tree && plainValue(resolveNodes(tree).tree));
   const leftOut = new Set<string>();
+  const stack = keepsStack ? new StackMover(original, leftOut) : undefined;
   const nodes = Object.fromEntries(
-    original.nodes.map((node) => [node.name, entryOf(node, fieldsOf(at(entries, node.name)), leftOut)]),
+    original.nodes.map((node) => [node.name, entryOf(node, fieldsOf(at(entries, node.name)), leftOut, stack)]),
   );
   const used = Object.keys(original.variables ?? {}).filter((name) => JSON.stringify(nodes).includes(`\${${name}}`));
   const content = {
     ...keptKeys(top, CLUSTER_KEYS, leftOut),
+    ...stack?.take(top, STACK.clusterKeys),
     endpoint: endpointOf(original),
     secrets: 'secrets.yaml',
     ...(original.nodes.every(({ role }) => role === 'controlplane') && { scheduling: true }),
     ...(used.length > 0 && { variables: Object.fromEntries(used.map((name) => [name, { env: `GIVEN_${name}` }])) }),
-    network: keptKeys(fieldsOf(network), NETWORK_KEYS, leftOut, 'network.'),
+    network: {
+      ...keptKeys(fieldsOf(network), NETWORK_KEYS, leftOut, 'network.'),
+      ...stack?.take(fieldsOf(network), STACK.networkKeys, ['network']),
+    },
     nodes,
   };
   // The nodes' entries have taken these over.
   for (const key of [...NODE_KEYS, 'class', 'classes', 'variables']) leftOut.delete(key);
+  if (keepsStack)
+    for (const key of [...STACK.clusterKeys, ...STACK.nodeKeys, ...STACK.networkKeys.map((name) => `network.${name}`)])
+      leftOut.delete(key);
   if (content.endpoint === original.endpoint.url) leftOut.delete('endpoint');
   if (original.nodes.every(({ kubernetes }) => kubernetes === original.kubernetes)) leftOut.delete('kubernetes');
 
@@ -49,8 +64,16 @@ export async function readTestFile(path: string, readFile: ReadFile = readTextFi
     const reference = parseSecretReference(at(top, 'variables', name), file);
     return reference === undefined ? [] : [[`GIVEN_${name}`, reference] as const];
   });
-  const cluster = await load(`${path} without ${[...leftOut].join(', ') || 'its secrets'}`, () => renderFile(content));
-  return { content, cluster, leftOut: [...leftOut].sort(), variables: new Map(variables) };
+  const name = `${path} without ${[...leftOut].join(', ') || 'its secrets'}`;
+  const cluster = await load(name, (wanted) => (wanted === name ? renderFile(content) : readFile(wanted)));
+
+  return {
+    content,
+    cluster,
+    keepsStack,
+    leftOut: [...leftOut].sort(),
+    variables: new Map([...variables, ...(stack?.secrets ?? [])]),
+  };
 }
 
 export function renderFile(content: Fields): string {
@@ -80,8 +103,8 @@ export function withoutPrefix(address: string): string {
   return address.replace(/\/\d+$/, '');
 }
 
-function entryOf(node: NodeSpec, written: Fields, leftOut: Set<string>): Fields {
-  const patches = node.patches.flatMap(({ text }) => keptPatches(text, leftOut));
+function entryOf(node: NodeSpec, written: Fields, leftOut: Set<string>, stack: StackMover | undefined): Fields {
+  const patches = node.patches.flatMap(({ text }) => keptPatches(text, leftOut, stack !== undefined));
   const outside = /\b(wireguard|hcloud|equinixMetal)["']?:/.exec(
     [stringify(written['links'] ?? []), ...patches].join('\n'),
   )?.[1];
@@ -96,6 +119,7 @@ function entryOf(node: NodeSpec, written: Fields, leftOut: Set<string>): Fields 
   return {
     ...keptKeys(written, NODE_KEYS, leftOut),
     ...keptImage(written, node, leftOut),
+    ...stack?.take(written, STACK.nodeKeys, ['nodes', node.name]),
     platform: node.platform,
     patches,
   };

@@ -9,6 +9,7 @@ import { defaultClass } from './default-class.ts';
 import { deployment } from './deployment.ts';
 import { doctorFirstDay, doctorNetwork, doctorSettings } from './doctor.ts';
 import { doctorLayer } from './doctor-layer.ts';
+import { givenStack } from './given-stack.ts';
 import { firstRepository } from './first-repository.ts';
 import { flannel, helmPod, lateFlannel } from './flannel.ts';
 import { fluxBringUp, fluxCredentials, fluxRebuild } from './flux.ts';
@@ -167,6 +168,7 @@ export const SCENARIOS: readonly Scenario[] = [
   kubernetesArguments,
   defaultClass,
 
+  givenStack,
   fluxBringUp,
   flannel,
   fluxCredentials,

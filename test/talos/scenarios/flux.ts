@@ -100,6 +100,12 @@ export const fluxRebuild: Scenario = {
 };
 
 async function installFlux(lab: Lab): Promise<void> {
+  await declareFlux(lab);
+  await apply(lab);
+}
+
+/** Commits the workload, and adds Flux to the cluster file. */
+export async function declareFlux(lab: Lab): Promise<void> {
   await commitWithNewKey(lab, 'hello');
   lab.writeFile('git.token', lab.readFile('git/login').replace('git:', ''));
   lab.writeFile('flux.yaml', await fluxManifest());
@@ -111,7 +117,6 @@ async function installFlux(lab: Lab): Promise<void> {
     ageKey: { file: 'flux.agekey' },
   };
   lab.edit((file) => (file['gitops'] = { flux }));
-  await apply(lab);
 }
 
 async function commitWithNewKey(lab: Lab, greeting: string): Promise<void> {
@@ -131,7 +136,7 @@ async function storedGreeting({ witness }: Lab): Promise<string> {
 }
 
 /** The API server on cp-1 calls the pod on w-1, through flannel. A sync is healthy once it is applied, so the pod may still be starting. */
-async function expectServed(lab: Lab, greeting: string): Promise<void> {
+export async function expectServed(lab: Lab, greeting: string): Promise<void> {
   expect(await storedGreeting(lab)).toBe(greeting);
   await lab.eventually(async () => expect(await lab.witness.get(PAGE)).toBe(greeting), 60_000);
 }
