@@ -8,6 +8,7 @@ import { systemRandom } from '../../src/base/system.ts';
 import { surveyMachine } from '../../src/observe/discovery/survey.ts';
 import { generateBundle, parseBundle, renderBundle } from '../../src/secrets/bundle.ts';
 import type { MachineDefinition } from '../../src/sim/definition.ts';
+import { createSimFactories } from '../../src/sim/factory/factories.ts';
 import { machinesFor } from '../../src/sim/from-cluster.ts';
 import { createSimulation } from '../../src/sim/simulation.ts';
 import { createInProcessNetwork } from '../../src/sim/transports/in-process.ts';
@@ -44,7 +45,8 @@ export async function blankMachines(
   const [folder, clock] = [mkdtempSync(join(tmpdir(), 'ichor-given-')), createBusyClock()];
   writeFileSync(join(folder, 'cluster.yaml'), stringify(file));
   const machines = machinesFor(await loadSound(stringify(file))).map((machine) => change(machine));
-  const simulation = createSimulation({ clock, seed: 'given', machines, latencies: { bootTimeout: Infinity } });
+  const { pull, fetch } = createSimFactories(clock);
+  const simulation = createSimulation({ clock, seed: 'given', machines, pull, latencies: { bootTimeout: Infinity } });
   onTestFinished(() => {
     simulation.close();
     clock.close();
@@ -52,7 +54,7 @@ export async function blankMachines(
   });
   for (const name of simulation.names) simulation.power(name, 'on');
   await new Promise<void>((resolve) => clock.setTimer(300_000, resolve));
-  return handOver({ folder, simulation });
+  return handOver({ folder, simulation, fetchImages: fetch });
 }
 
 /** `name` is the run's folder, beside the user's cluster.yaml. */

@@ -16,7 +16,7 @@ echo "patches: [$PATCH]" >>cluster.yaml
 # These are the Git commands that `init` has printed.
 grep '^  git ' init.log | bash -ex
 
-ichor apply --yes | tee apply.log
+ichor apply --yes 2>&1 | tee apply.log
 ichor kubeconfig
 
 # kubectl and curl check what Ichor has reported.

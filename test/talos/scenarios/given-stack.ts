@@ -21,11 +21,7 @@ export const givenStack: Scenario = {
     publishImages(join(lab.folder, 'registry'), [await localPathImage()]);
     lab.writeFile('local-path.yaml', readFileSync('test/talos/controllers/local-path.yaml', 'utf8'));
     await declareFlux(lab);
-    lab.edit((file) => {
-      // The run makes each path absolute. Afterwards the lab's file must have the same ones, or its plan would show an edit.
-      Object.assign(Object(file['gitops']).flux, { manifests: [join(lab.folder, 'flux.yaml')] });
-      file['features'] = { 'local-path': { install: { manifests: [join(lab.folder, 'local-path.yaml')] } } };
-    });
+    lab.edit((file) => (file['features'] = { 'local-path': { install: { manifests: ['local-path.yaml'] } } }));
 
     const code = await lendNodes(lab.real, ['--keep-stack', '--only=storage', '--confirm=erase:cp-1']);
 
@@ -34,5 +30,8 @@ export const givenStack: Scenario = {
     expect(report).toMatch(/\| bring-up \| passed \|.*kube-flannel.*local-path-provisioner.*Flux has applied main@/);
     expect(report).toMatch(/\| storage \| passed \|.*local-path has outlived a reboot of cp-1/);
     await expectServed(lab, 'hello');
+
+    // The run's copy of the file had other references to the same secrets, which the lab's closing plan would show.
+    await lab.ichor('apply --yes');
   },
 };
