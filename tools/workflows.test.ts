@@ -95,6 +95,14 @@ test('the image is pushed only for a published release that the release workflow
   for (const name of Object.keys(jobs)) expect(withEarlierJobs(jobs, name)).toContain('verify');
 });
 
+test("the manual's site is published only from main, and its packages are not Ichor's", () => {
+  const publishing = FILES.filter((file) => textOf(file).includes('pages: write'));
+
+  expect(publishing).toEqual(['pages.yml']);
+  expect(read('pages.yml').on).toEqual({ push: { branches: ['main'] }, workflow_dispatch: null });
+  expect(readFileSync(new URL('../package-lock.json', import.meta.url), 'utf8')).not.toContain('node_modules/vitepress');
+});
+
 test('each job that releases files or tags the image attests them', () => {
   const releasing = FILES.flatMap((file) => Object.values(read(file).jobs)).filter((job) =>
     /gh release (?:create|upload)|imagetools create/.test(scriptOf(job)),

@@ -1,0 +1,4 @@
+import './style.css';
+
+// The system's fonts load nothing.
+export { default } from 'vitepress/theme-without-fonts';
