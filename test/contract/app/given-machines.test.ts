@@ -329,6 +329,29 @@ test('with a kept stack, a disk that a volume may take is not called kept, and t
   await expect(given.run({ only: ['reboots'] })).rejects.toThrow('which is not a scenario');
 });
 
+test.each([
+  ['bring-up', /kustomizations\/flux-system$/, {}, 'the Kustomization flux-system is not ready'],
+  ['storage', /volume-reader$/, { phase: 'Failed' }, 'failed in the pod volume-reader'],
+])('with a kept stack, %s fails if the witness sees another state than Ichor', async (name, path, status, reason) => {
+  const stack = { features: { 'local-path': { install: true } }, gitops: { flux: { repo: 'https://git.test/ops' } } };
+  const given = await blankMachines({ ...FILE, ...stack });
+  const witness: Surroundings['witness'] = async (addressOf) => {
+    const honest = await given.outside.witness(addressOf);
+    const get = async (wanted: string, node?: string): Promise<unknown> => {
+      const object = await honest.get(wanted, node);
+
+      return object !== undefined && path.test(wanted) ? { status } : object;
+    };
+
+    return { ...honest, get };
+  };
+
+  expect(await given.run({ ...CONFIRMED, keepsStack: true, only: ['storage'] }, { witness })).toBe(3);
+
+  expect(given.read('report.md')).toContain(`| ${name} | failed |`);
+  expect(given.read('report.md')).toContain(reason);
+});
+
 test.each(Object.entries(JOBS))("the workflow's job %s passes, and skips none of its scenarios", async (_, job) => {
   const given = await blankMachines(job.file);
 
