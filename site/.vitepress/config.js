@@ -10,7 +10,7 @@ export default defineConfig({
   base: process.env.SITE_BASE ?? '/',
   srcDir: 'pages',
   head: [['link', { rel: 'icon', href: 'data:,' }]],
-  markdown: { anchor: { slugify: githubSlug }, attrs: { disable: true }, config: renderLikeGitHub },
+  markdown: { anchor: { slugify: githubSlug }, attrs: { disable: true }, config: (markdown) => markdown.use(renderLikeGitHub).use(labelCells) },
   themeConfig: {
     nav: [
       { text: 'Manual', link: '/docs/' },
@@ -54,6 +54,21 @@ function renderLikeGitHub(markdown) {
 
     return content === '<br>' || content === '&ZeroWidthSpace;' ? content : markdown.utils.escapeHtml(content);
   };
+}
+
+/** Gives each cell its column's heading, which a phone shows beside it. */
+function labelCells(markdown) {
+  markdown.core.ruler.push('label-cells', ({ tokens }) => {
+    let headings = [];
+    let column = 0;
+
+    for (const [index, token] of tokens.entries()) {
+      if (token.type === 'thead_open') headings = [];
+      else if (token.type === 'tr_open') column = 0;
+      else if (token.type === 'th_open') headings.push(tokens[index + 1].children.map(({ content }) => content).join(''));
+      else if (token.type === 'td_open') token.attrSet('data-label', headings[column++]);
+    }
+  });
 }
 
 /** Adds the index's words for a page to its title, so that "PVC" finds the guide to volumes. */
