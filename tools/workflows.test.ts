@@ -100,7 +100,9 @@ test("the manual's site is published only from main, and its packages are not Ic
 
   expect(publishing).toEqual(['pages.yml']);
   expect(read('pages.yml').on).toEqual({ push: { branches: ['main'] }, workflow_dispatch: null });
-  expect(readFileSync(new URL('../package-lock.json', import.meta.url), 'utf8')).not.toContain('node_modules/vitepress');
+  expect(readFileSync(new URL('../package-lock.json', import.meta.url), 'utf8')).not.toContain(
+    'node_modules/vitepress',
+  );
 });
 
 test('each job that releases files or tags the image attests them', () => {
