@@ -8,6 +8,7 @@ import { systemRandom } from '../../src/base/system.ts';
 import { surveyMachine } from '../../src/observe/discovery/survey.ts';
 import { generateBundle, parseBundle, renderBundle } from '../../src/secrets/bundle.ts';
 import type { MachineDefinition } from '../../src/sim/definition.ts';
+import { createSimFactories } from '../../src/sim/factory/factories.ts';
 import { machinesFor } from '../../src/sim/from-cluster.ts';
 import { createSimulation } from '../../src/sim/simulation.ts';
 import { createInProcessNetwork } from '../../src/sim/transports/in-process.ts';
@@ -28,7 +29,10 @@ type Site = Pick<Place, 'folder' | 'simulation' | 'fetchImages'> & Partial<Pick<
 export interface Given extends Site {
   readonly outside: Surroundings;
   readonly said: string[];
-  run(request?: Partial<Request>, replaced?: Partial<Surroundings>): Promise<number>;
+  run(
+    request?: Partial<Request> & { readonly keepsStack?: boolean },
+    replaced?: Partial<Surroundings>,
+  ): Promise<number>;
   /** A file of the run's folder. */
   read(name: string): string;
 }
@@ -41,7 +45,8 @@ export async function blankMachines(
   const [folder, clock] = [mkdtempSync(join(tmpdir(), 'ichor-given-')), createBusyClock()];
   writeFileSync(join(folder, 'cluster.yaml'), stringify(file));
   const machines = machinesFor(await loadSound(stringify(file))).map((machine) => change(machine));
-  const simulation = createSimulation({ clock, seed: 'given', machines, latencies: { bootTimeout: Infinity } });
+  const { pull, fetch } = createSimFactories(clock);
+  const simulation = createSimulation({ clock, seed: 'given', machines, pull, latencies: { bootTimeout: Infinity } });
   onTestFinished(() => {
     simulation.close();
     clock.close();
@@ -49,7 +54,7 @@ export async function blankMachines(
   });
   for (const name of simulation.names) simulation.power(name, 'on');
   await new Promise<void>((resolve) => clock.setTimer(300_000, resolve));
-  return handOver({ folder, simulation });
+  return handOver({ folder, simulation, fetchImages: fetch });
 }
 
 /** `name` is the run's folder, beside the user's cluster.yaml. */
@@ -57,7 +62,7 @@ export async function handOver(site: Site, name = 'run'): Promise<Given> {
   const { simulation, machines } = site;
   const [{ clock }, folder] = [simulation, join(site.folder, name)];
   const read = (file: string): string => readFileSync(join(folder, file), 'utf8');
-  const testFile = () => readTestFile(join(site.folder, 'cluster.yaml'));
+  const testFile = (keepsStack = false) => readTestFile(join(site.folder, 'cluster.yaml'), undefined, { keepsStack });
   // An RSA key would take longer than most of these tests.
   const bundle = await generateBundle({
     talos: 'v1.13.9',
@@ -92,6 +97,10 @@ export async function handOver(site: Site, name = 'run'): Promise<Given> {
     say: (line) => void said.push(line),
   };
   const run: Given['run'] = async (request, replaced) =>
-    runOnGiven(await testFile(), { confirm: [], at: {}, upgrades: {}, ...request }, { ...outside, ...replaced });
+    runOnGiven(
+      await testFile(request?.keepsStack),
+      { confirm: [], at: {}, upgrades: {}, only: [], ...request },
+      { ...outside, ...replaced },
+    );
   return { ...site, outside, said, read, run };
 }
