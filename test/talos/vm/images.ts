@@ -7,7 +7,8 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { schematicId, type Schematic } from '../../../src/talos/schematic/schematic.ts';
 import { buildReal } from '../../support/real.ts';
-import { image, layerOf, publishImages, type Image, type Layer } from '../cluster/images.ts';
+import { COREDNS, image, layerOf, publishImages, type Image, type Layer } from '../cluster/images.ts';
+import { addressOf } from '../cluster/site.ts';
 import { KUBERNETES_VERSIONS, TALOS_VERSIONS, type TalosVersion } from '../cluster/versions.ts';
 import type { Files } from '../cluster/parts.ts';
 import type { Firmware } from '../cluster/site.ts';
@@ -28,6 +29,7 @@ const LIBC = [
 export async function publishSmallImages(): Promise<void> {
   const base = layerOf(busyboxFiles());
   const flannel = layerOf({ 'opt/bin/flanneld': { copy: await buildReal('node-parts') } });
+  const coredns = await corednsLayer();
   const ofKubernetes: Image[] = [];
   for (const version of Object.values(KUBERNETES_VERSIONS))
     ofKubernetes.push(
@@ -39,6 +41,9 @@ export async function publishSmallImages(): Promise<void> {
     image('small/library/busybox:latest', '/usr/bin/env', base),
     ...Object.values(TALOS_VERSIONS).map((tags) =>
       image(`small/siderolabs/flannel:${tags.flannel}`, '/opt/bin/flanneld', base, flannel),
+    ),
+    ...Object.values(TALOS_VERSIONS).map((tags) =>
+      image(`small/coredns/coredns:${tags.coredns}`, '/coredns', base, coredns),
     ),
     ...ofKubernetes,
   ]);
@@ -102,6 +107,15 @@ function grubTools(): Files {
     ...Object.fromEntries([...programs, ...libraries, ...modules].map((path) => [path, { copy: join(root, path) }])),
     'usr/share/xfsprogs/mkfs/lts_6.18.conf': { copy: join(root, 'usr/share/xfsprogs/mkfs/lts_6.12.conf') },
   };
+}
+
+/** A run moves one DNS pod to this machine. It reaches no Service there, so it asks cp-1's API server directly. */
+async function corednsLayer(): Promise<Layer> {
+  const program = { copy: await buildReal('coredns') };
+  const script = `export KUBERNETES_SERVICE_HOST=${addressOf('cp-1')} KUBERNETES_SERVICE_PORT=6443
+${COREDNS}`;
+
+  return layerOf({ ...fromDebian(LIBC), coredns: { script }, 'usr/libexec/coredns': program });
 }
 
 async function kubelet(version: string): Promise<Layer> {
