@@ -26,7 +26,7 @@ function mayRunOn(snapshot: ClusterSnapshot, pod: Tree, node: KubernetesNode): b
   const pinned = hostsOfVolumes(snapshot, pod);
   return (
     isNodeReadyForPod(snapshot, pod, node) &&
-    !node.unschedulable &&
+    (!node.unschedulable || isTolerated(pod, UNSCHEDULABLE)) &&
     hasDevicesFor(snapshot, pod, node) &&
     hasProvisioners(snapshot, pod, node) &&
     pinned.every((host) => host === node.labels['kubernetes.io/hostname']) &&
@@ -41,6 +41,7 @@ export function isNodeReadyForPod({ now, latencies }: ClusterSnapshot, pod: Tree
   return flagAt(pod, 'spec', 'hostNetwork') === true && isTolerated(pod, NOT_READY);
 }
 
+const UNSCHEDULABLE = { key: 'node.kubernetes.io/unschedulable', effect: 'NoSchedule' };
 const NOT_READY = { key: 'node.kubernetes.io/not-ready', effect: 'NoSchedule' };
 
 /** Checks the node selector and taints, which also decide where a DaemonSet runs. */
