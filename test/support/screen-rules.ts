@@ -39,7 +39,7 @@ export async function screenFaults({ text, isWrapped = false }: Screen): Promise
 }
 
 /** The lines that stay on a terminal after its live board has been redrawn. */
-export function finalLines(text: string): readonly string[] {
+function finalLines(text: string): readonly string[] {
   const lines: string[] = [];
   for (const [index, part] of text.replaceAll('\r', '').split(REDRAW).entries()) {
     if (index % 2 === 1) lines.splice(-Number(part));

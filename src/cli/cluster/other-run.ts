@@ -1,14 +1,6 @@
 /** Warns that another run is changing the cluster, so the output may soon be out of date. */
 import type { Lifecycle } from '../../lifecycle/lifecycle.ts';
 import type { IchorContext } from '../context.ts';
-import { say } from '../output.ts';
-
-export async function warnOfConcurrentRun(
-  context: IchorContext,
-  lifecycle: Pick<Lifecycle, 'otherRun'>,
-): Promise<void> {
-  for (const line of await concurrentRunLines(context, lifecycle)) say(context, line);
-}
 
 /** Empty if no other run is known. */
 export async function concurrentRunLines(
