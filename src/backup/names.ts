@@ -1,4 +1,5 @@
 /** File names of backups. A snapshot holds no timestamp, so listings and retention use the time in the name. */
+import { IchorError } from '../base/errors.ts';
 import { counted } from '../base/plural.ts';
 import { markerName } from './missing-key.ts';
 import type { BackupPlace, StoredFile } from './places/port.ts';
@@ -95,4 +96,16 @@ export function ageText(ms: number): string {
   if (minutes >= 2 * 1440) return `${Math.floor(minutes / 1440)} days`;
   if (minutes >= 120) return `${Math.floor(minutes / 60)} hours`;
   return counted(minutes, 'minute');
+}
+
+/** Reads a time as `timeText` prints it, or in ISO 8601. A day or a minute means its end, so that a listed backup is found by its own time. */
+export function parseBackupTime(text: string): number {
+  const [, day = '', minute = '23:59', second = ':59', fraction = '.999', zone = 'Z'] =
+    /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d)(:\d\d)?(\.\d+)?)?(?: UTC|(Z|[+-]\d\d:\d\d))?$/.exec(text.trim()) ?? [];
+  const time = Date.parse(`${day}T${minute}${second}${fraction}${zone}`);
+  if (!Number.isNaN(time)) return time;
+
+  throw new IchorError('invalid-input', `\`${text}\` is not a time`, {
+    hint: 'Write a day or a time in UTC, such as 2027-01-03 or "2027-01-03 14:00".',
+  });
 }

@@ -93,6 +93,13 @@ export const RECORDS = {
     holds: 'the tests of the pod probe that failed after a change, so that `ichor status` reports them',
     removed: 'when any later pod probe passes them',
   },
+  stopped: {
+    name: 'ichor-stopped-workloads',
+    on: 'ConfigMap',
+    version: 1,
+    holds: 'the workloads that a restore of volumes has stopped, with their former replicas',
+    removed: BY_THE_RUN,
+  },
   lease: { name: 'ichor', on: 'Lease', version: 1, holds: 'the run that is changing the cluster', removed: BY_THE_RUN },
   writeTest: {
     name: 'ichor-write-test',

@@ -1,0 +1,89 @@
+/** Groups a PVC's backups into histories, and says which backup a restore takes. Pure (docs/design/41-volume-backups.md). */
+import type { VolumeBackup } from './port.ts';
+
+export interface History {
+  readonly id: string;
+  /** Its backup that a restore takes. */
+  readonly newest: VolumeBackup;
+  /** It holds the files that a restore has replaced, so it is taken only by name. */
+  readonly isReplaced: boolean;
+}
+
+/** The line in a folder's mark. */
+export interface HistoryMark {
+  readonly history: string;
+  /** When the folder began or took over the history, in milliseconds since the epoch. */
+  readonly since: number;
+  /** A restore has filled the folder. */
+  readonly isRestored: boolean;
+}
+
+/** Undefined unless the text has the form that the feature's script writes. */
+export function parseHistoryMark(text: string): HistoryMark | undefined {
+  const [, history, seconds, origin] = /^([0-9a-f]{8}) (\d{1,12}) [a-z0-9._-]+ (new|restored)$/m.exec(text) ?? [];
+
+  return history === undefined
+    ? undefined
+    : { history, since: Number(seconds) * 1_000, isRestored: origin === 'restored' };
+}
+
+/**
+ * The histories that a PVC had at a time, the one that began last first. A folder that a rebuild has left on its disk is still backed up
+ * after a restore into a new folder, so within a history the later folder wins over the later backup.
+ */
+export function historiesOf(backups: readonly VolumeBackup[], claim: string, until = Infinity): readonly History[] {
+  const usable = backups
+    .filter((backup) => backup.claim === claim && backup.takenAt <= until && backup.isIncomplete !== true)
+    .toSorted((one, other) => other.since - one.since || other.takenAt - one.takenAt);
+
+  return usable
+    .filter((backup) => usable.find(({ history }) => history === backup.history) === backup)
+    .map((newest) => ({ id: newest.history, newest, isReplaced: newest.occasion === 'before-restore' }));
+}
+
+export type BackupChoice =
+  | { readonly kind: 'none' }
+  | { readonly kind: 'chosen'; readonly backup: VolumeBackup }
+  /** `histories` has two or more, and `suggested` is the one that the present folder has succeeded. */
+  | { readonly kind: 'open'; readonly histories: readonly History[]; readonly suggested: History };
+
+/** `named` holds the ids that the user has given, for this PVC or others. `mark` is that of the PVC's present folder. */
+export function chooseBackup(
+  histories: readonly History[],
+  named: readonly string[],
+  mark: HistoryMark | undefined,
+): BackupChoice {
+  const wanted = histories.filter(({ id }) => named.includes(id));
+  const candidates = wanted.length > 0 ? wanted : histories.filter(({ isReplaced }) => !isReplaced);
+  const [first, second] = candidates;
+
+  if (first === undefined) return { kind: 'none' };
+  if (second === undefined) return { kind: 'chosen', backup: first.newest };
+
+  const present = candidates.find(({ id }) => id === mark?.history);
+  return { kind: 'open', histories: candidates, suggested: unrestoredHistory(candidates, mark) ?? present ?? first };
+}
+
+/** The history whose files the present folder lacks, because it began afresh. A restore of any history settles that. */
+export function unrestoredHistory(histories: readonly History[], mark: HistoryMark | undefined): History | undefined {
+  if (mark?.isRestored === true) return undefined;
+
+  return histories.find(({ id, isReplaced }) => !isReplaced && id !== mark?.history);
+}
+
+/** The newest backup of the files that the folder has now. */
+export function presentBackup(
+  backups: readonly VolumeBackup[],
+  claim: string,
+  mark: HistoryMark | undefined,
+): VolumeBackup | undefined {
+  return historiesOf(backups, claim).find(({ id }) => id === mark?.history)?.newest;
+}
+
+/** The arguments of `ichor` that restore these PVCs from these histories. */
+export function restoreArguments(chosen: readonly Pick<VolumeBackup, 'claim' | 'history'>[]): readonly string[] {
+  const claims = chosen.map(({ claim }) => claim);
+  const histories = new Set(chosen.map(({ history }) => history));
+
+  return ['restore', '--volumes', claims.join(','), '--history', [...histories].join(',')];
+}
