@@ -149,7 +149,7 @@ export const KEY_READ_BACKS: readonly KeyReadBack[] = [
     'Whether a registry accepts the login, or a log server receives the lines.',
   ),
   entry(
-    `bootstrap.* gitops.* ${below('network.cni', 'cilium.* calico.* chart.* manifests')} ${below('features', 'NAME.install.* tailscale.operator kube-vip.* proxmox-csi.* amd-gpu.operator local-path.volume local-path.default etcd-backup.*')}`,
+    `bootstrap.* gitops.* ${below('network.cni', 'cilium.* calico.* chart.* manifests')} ${below('features', 'NAME.install.* tailscale.operator kube-vip.* proxmox-csi.* amd-gpu.operator local-path.volume local-path.default etcd-backup.* volume-backup.*')}`,
     ['platform'],
     "The add-on's owner, its release's version and values, its objects and Secrets, and the age and readiness of its pods.",
     'Unavailable and ephemeral secrets, CRD schemas, and fields that somebody has added.',

@@ -1,4 +1,5 @@
 /** Resolves a node's features against the catalogue, including their image requirements and secret references. No secret is read here. */
+import { isHostOfCluster } from './own-hosts.ts';
 import { isRecord } from '../base/record.ts';
 import { addonInstallOptions, type FeatureAddon, type AddonInstallOptions } from '../catalog/features/addon.ts';
 import type {
@@ -56,6 +57,13 @@ export function featuresOf(
     const options = source.ofNodes?.[node.name] ?? source.options;
     return [{ feature, definition: lookup.definition, use: { ...featureContext(cluster, node, feature), options } }];
   });
+}
+
+/** Undefined if the node lacks the feature. */
+export function featureOptionsOn({ features }: Cluster, feature: string, node: string): FeatureOptions | undefined {
+  const found = features.find(({ name, nodes }) => name === feature && nodes.includes(node));
+
+  return found?.ofNodes?.[node] ?? found?.options;
 }
 
 /** True if local-path gives the node a directory volume, because the file declares no volume for it. */
@@ -166,6 +174,7 @@ function featureContext(cluster: Cluster, node: NodeSpec, feature: Feature): Omi
       ...(node.proxmox === undefined ? {} : { proxmox: proxmoxLocation(node.proxmox) }),
       ...(hasKubeletFields(node) && { hasKubeletFields: true }),
       isPatched: (word) => patchesMention(node, word),
+      optionsOf: (name) => featureOptionsOn(cluster, name, node.name),
     },
     cluster: {
       name: cluster.name,
@@ -175,6 +184,8 @@ function featureContext(cluster: Cluster, node: NodeSpec, feature: Feature): Omi
       services: network.services,
       nodeCount: cluster.nodes.length,
       backup: cluster.backup,
+      sharesNodeWith: (name) => feature.nodes.some((own) => featureOptionsOn(cluster, name, own) !== undefined),
+      isOwnHost: (host) => isHostOfCluster(cluster, host),
       featureNodeCount: feature.nodes.length,
       nodesSharing: (option) => {
         const valueOf = (name: string): string => JSON.stringify((feature.ofNodes?.[name] ?? feature.options)[option]);

@@ -1,4 +1,5 @@
 /** Every place from which a cluster file takes secrets, apart from its bundle. */
+import { volumePasswordOf } from './volume-backup.ts';
 import { localManifests } from './addon-files.ts';
 import { gitOpsOf } from './gitops.ts';
 import type { Cluster, NodeSpec, SecretReference } from './model.ts';
@@ -27,10 +28,11 @@ export function secretSourcesOf(cluster: Cluster): readonly SecretSource[] {
     ...[argocd, flux].flatMap((tool) => [tool?.credentials?.password, tool?.credentials?.sshKey]),
     ...(argocd?.pullSecrets ?? []).map(({ password }) => password),
     flux?.ageKey,
+    volumePasswordOf(cluster),
     // The pod that runs Helm reads them from a Secret.
     ...chartLogins.map(({ password }) => password),
   ];
-  const hasBackupJob = cluster.features.some(({ name }) => name === 'etcd-backup');
+  const hasBackupJob = cluster.features.some(({ name }) => name === 'etcd-backup' || name === 'volume-backup');
   const files = new Set([...secretFilesOf(cluster), ...localManifests(cluster).map(({ place }) => place)]);
   return [
     ...referenceSources(sent, true),

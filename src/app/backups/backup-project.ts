@@ -10,6 +10,7 @@ import { createPrivateFile } from '../../secrets/private-file.ts';
 import { loadCluster } from '../../spec/load.ts';
 import type { Cluster, SecretReference } from '../../spec/model.ts';
 import { resolveRelativeToFile, parseSecretReference } from '../../spec/secret-reference.ts';
+import { volumePasswordOf } from '../../spec/volume-backup.ts';
 import { pathFinding } from '../project/confinement.ts';
 import type { Host } from '../environment/host.ts';
 
@@ -114,6 +115,7 @@ function otherFiles(cluster: Cluster, folder: string): readonly string[] {
       (path) => expandVersionPlaceholder(folder, path),
     ),
     ...(cluster.keep === undefined ? [] : [cluster.keep.file]),
+    ...[volumePasswordOf(cluster)?.path ?? []].flat(),
     ...(cluster.backup?.s3.ca === undefined ? [] : [cluster.backup.s3.ca]),
     ...rules.filter((path) => existsSync(resolve(folder, path))).slice(0, 1),
     ...fieldsNamed(

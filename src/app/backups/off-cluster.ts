@@ -4,8 +4,9 @@ import type { BackupPlace } from '../../backup/places/port.ts';
 import { IchorError } from '../../base/errors.ts';
 import { parseS3Address, resolveS3Store } from '../../catalog/s3-address.ts';
 import { withEffectiveNetwork } from '../../render/configured.ts';
-import { hostOfUrl, isInside } from '../../spec/ip.ts';
-import { wantedIp, type Cluster } from '../../spec/model.ts';
+import { hostOfUrl } from '../../spec/ip.ts';
+import type { Cluster } from '../../spec/model.ts';
+import { isHostOfCluster } from '../../spec/own-hosts.ts';
 import type { Environment } from '../environment/environment.ts';
 import type { Host } from '../environment/host.ts';
 import { openPlaceForCopies } from './backup-places.ts';
@@ -27,13 +28,12 @@ export async function openPlaceOffCluster(
 
 /** Recognises Services, pods and nodes. The address of an ingress looks like any other. */
 async function isServedBy(cluster: Cluster, name: string): Promise<boolean> {
-  if (/\.svc(\.cluster\.local)?\.?$/.test(name)) return true;
-  const { pods, services, vip } = withEffectiveNetwork(cluster).network;
-  const ranges = [...pods, ...services, '127.0.0.0/8', '::1/128'];
-  const own = new Set([vip, ...cluster.nodes.map(wantedIp)]);
+  const effective = withEffectiveNetwork(cluster);
+  if (isHostOfCluster(effective, name)) return true;
+
   // A name that only a proxy resolves is outside.
   const found = await lookup(name, { all: true }).catch(() => []);
-  return found.some(({ address }) => own.has(address) || ranges.some((range) => isInside(address, range)));
+  return found.some(({ address }) => isHostOfCluster(effective, address));
 }
 
 /** The fix is in the message, because steps quote only that. */

@@ -11,6 +11,7 @@ import {
 import { createSystemSources } from '../../secrets/system-sources.ts';
 import { wantedIp, type Cluster, type SecretReference } from '../../spec/model.ts';
 import { secretSourcesOf, type SecretSource } from '../../spec/secret-sources.ts';
+import { volumePasswordOf } from '../../spec/volume-backup.ts';
 import { readManifestFile } from './secret-files.ts';
 import { memoizeByObject } from '../../base/once.ts';
 import type { Host } from '../environment/host.ts';
@@ -43,15 +44,19 @@ export function chartLoginsOf({ chartLogins = [] }: Cluster, resolver: SecretRes
 
 /** Resolves the references of add-ons. A credential of the GitOps tool comes back as that tool needs it, and any other value unchanged. */
 export function addonSecretsOf(
-  { redactor }: SecretHost,
+  host: SecretHost,
   cluster: Cluster,
   resolver: SecretResolver,
 ): (reference: SecretReference) => Promise<string> {
   return async (reference) => {
+    // A run may create restic's password after the shared resolver has found it missing.
+    if (isDeepStrictEqual(reference, volumePasswordOf(cluster)))
+      return resolver.resolve(reference).catch(() => resolverOf(host, cluster).resolve(reference));
+
     const kind = gitOpsCredentials(cluster).find((one) => isDeepStrictEqual(one.reference, reference))?.kind;
     if (kind === undefined) return resolver.resolve(reference);
     const value = await resolveCredential(resolver, kind, reference);
-    redactor.add([value]);
+    host.redactor.add([value]);
     return value;
   };
 }

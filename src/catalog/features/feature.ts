@@ -67,6 +67,8 @@ export interface FeatureNode {
   readonly hasKubeletFields?: boolean;
   /** True if a key or value of a user patch has the word. Ichor then leaves that setting to the user. */
   isPatched(word: string): boolean;
+  /** The options of another feature on this node. Undefined if the node lacks that feature. */
+  readonly optionsOf?: (feature: string) => FeatureOptions | undefined;
 }
 
 export interface FeatureCluster {
@@ -84,6 +86,10 @@ export interface FeatureCluster {
   /** The lowest Talos version among the nodes with this feature. */
   readonly oldestTalos?: string;
   readonly backup?: BackupSpec | undefined;
+  /** True if a node with this feature also has the other one. */
+  readonly sharesNodeWith?: (feature: string) => boolean;
+  /** True for the name or address of a Service, a pod or a node of this cluster, and for the loopback address. */
+  readonly isOwnHost?: (host: string) => boolean;
 }
 
 /** `backup` in the cluster file. */
@@ -193,6 +199,8 @@ export interface FeatureDefinition {
   readonly remind?: (options: FeatureOptions, now: Date) => FeatureRemark | undefined;
   /** Extra checks after boot. Checks for extensions, services, modules, kernel arguments and sysctls are generated automatically. */
   readonly checks?: (use: FeatureUse) => readonly Probe[];
+  /** Health rules of its own judge the feature, so it has no health check. */
+  readonly isJudgedByRules?: boolean;
   /** Other software that the feature needs in the cluster. */
   readonly inCluster?: string;
   /** The add-on that `install` deploys. `uses` has one entry per node with the feature. */

@@ -54,12 +54,12 @@ test('every feature has image, config or in-cluster content, plus probes, remova
     const { image, config, inCluster, removal, source } = definition;
     const parts = [image, config, inCluster].filter((part) => part !== undefined);
     const probes = probesOfFeature(definition, use({}));
-    expect([parts.length > 0, probes.length > 0, removal.length > 0, source.startsWith('https://')]).toEqual([
-      true,
-      true,
-      true,
-      true,
-    ]);
+    expect([
+      parts.length > 0,
+      probes.length > 0 || definition.isJudgedByRules === true,
+      removal.length > 0,
+      source.startsWith('https://'),
+    ]).toEqual([true, true, true, true]);
   }
 });
 

@@ -18,6 +18,7 @@ import { GVISOR, KATA, PLAIN_RUNTIMES } from './runtimes.ts';
 import { ISCSI, NFS } from './storage.ts';
 import { TAILSCALE } from './tailscale.ts';
 import { BIRD, CLOUDFLARED, NEBULA, NETBIRD, NEWT, ZEROTIER } from './tunnels.ts';
+import { VOLUME_BACKUP } from './volume-backup.ts';
 
 const STANDALONE_FEATURES: readonly FeatureDefinition[] = [
   TAILSCALE,
@@ -47,6 +48,7 @@ const STANDALONE_FEATURES: readonly FeatureDefinition[] = [
   METRICS_SERVER,
   SPEGEL,
   ETCD_BACKUP,
+  VOLUME_BACKUP,
   LOG_SHIPPING,
 ];
 

@@ -3,7 +3,14 @@ import { byRule } from '../../reference/rules/rules.ts';
 import { isAtLeastMinor } from '../version.ts';
 import { addonInstallOptions, PERSISTENCE_TEST, type FeatureAddon } from './addon.ts';
 import { directoryPatchText, talosDocument } from './documents.ts';
-import type { FeatureDefinition, FeatureDocument, FeatureFile, FeatureRemark, FeatureUse } from './feature.ts';
+import type {
+  FeatureDefinition,
+  FeatureDocument,
+  FeatureFile,
+  FeatureOptions,
+  FeatureRemark,
+  FeatureUse,
+} from './feature.ts';
 import { isOnAllNodes } from './in-cluster.ts';
 import { textOption } from './options.ts';
 
@@ -117,7 +124,7 @@ function lintIgnoredNamespace(use: FeatureUse): readonly FeatureRemark[] {
   return [{ ...byRule('no-effect'), message, hint, option: 'namespace' }];
 }
 
-function volumeOf({ options }: FeatureUse): string {
+function volumeOf({ options }: Pick<FeatureUse, 'options'>): string {
   return textOption(options, 'volume') ?? LOCAL_PATH_VOLUME;
 }
 
@@ -125,9 +132,9 @@ function namespaceOf({ options }: FeatureUse): string {
   return textOption(options, 'namespace') ?? UPSTREAM;
 }
 
-/** The mount point of the user volume. */
-function folderOf(use: FeatureUse): string {
-  return `/var/mnt/${volumeOf(use)}`;
+/** The mount point of the user volume, given the feature's options. */
+export function localPathFolder(options: FeatureOptions): string {
+  return `/var/mnt/${volumeOf({ options })}`;
 }
 
 /**
@@ -140,8 +147,8 @@ function nodePathMap(
   const [first] = uses;
   if (first === undefined) return [];
   return first.cluster.featureNodeCount === first.cluster.nodeCount
-    ? [{ node: 'DEFAULT_PATH_FOR_NON_LISTED_NODES', paths: [folderOf(first)] }]
-    : uses.map((use) => ({ node: use.node.name, paths: [folderOf(use)] }));
+    ? [{ node: 'DEFAULT_PATH_FOR_NON_LISTED_NODES', paths: [localPathFolder(first.options)] }]
+    : uses.map((use) => ({ node: use.node.name, paths: [localPathFolder(use.options)] }));
 }
 
 /** Installs the upstream manifest, which hard-codes its namespace. */

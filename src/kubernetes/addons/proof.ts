@@ -3,10 +3,11 @@
  * existing pods.
  */
 import { createHash } from 'node:crypto';
+import { podStateOf } from '../pod-state.ts';
 import { objectText, referenceOf } from './manifests.ts';
 import { FIELD_MANAGER } from './owner.ts';
 import { KindResolver } from './kinds.ts';
-import { map, objects, text } from '../objects.ts';
+import { map, text } from '../objects.ts';
 import type { LiveObject, Manifest, ObjectAddress, ObjectServer } from '../port.ts';
 import { RECORD_FIELDS, RECORDS } from '../records.ts';
 
@@ -128,23 +129,10 @@ type TestObjectState = { readonly kind: 'done' } | Exclude<ProofOutcome, { reado
 function testObjectState(object: LiveObject): TestObjectState {
   if (object.kind !== 'Pod') return { kind: 'done' };
   const name = `Pod ${object.metadata.name}`;
-  const status = map(object, 'status');
-  const phase = text(status, 'phase');
-  if (phase === 'Succeeded') return { kind: 'done' };
-  const containers = objects(status['containerStatuses']).map((container) => map(container, 'state'));
-  if (phase === 'Failed') {
-    const terminationMessage = containers
-      .map((state) => text(map(state, 'terminated'), 'message')?.trim())
-      .find(Boolean);
-    return {
-      kind: 'failed',
-      why: terminationMessage ?? text(status, 'message') ?? `${name} has failed without a message`,
-    };
-  }
-  const waiting = containers.map((state) => map(state, 'waiting')).find((state) => text(state, 'reason') !== undefined);
-  const unscheduled = objects(status['conditions']).find(
-    ({ type, status: is }) => type === 'PodScheduled' && is === 'False',
-  );
-  const why = text(waiting ?? {}, 'message') ?? text(waiting ?? {}, 'reason') ?? text(unscheduled ?? {}, 'message');
+  const state = podStateOf(object);
+  if (state.kind === 'succeeded') return { kind: 'done' };
+  if (state.kind === 'failed') return { kind: 'failed', why: state.why ?? `${name} has failed without a message` };
+
+  const why = state.kind === 'pending' ? state.why : undefined;
   return { kind: 'waiting', waitingFor: `${name}${why === undefined ? '' : ` (${why})`}` };
 }

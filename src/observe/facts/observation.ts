@@ -14,6 +14,7 @@ import type { SyncedRevision } from '../../kubernetes/addons/synced-revisions.ts
 import type { PreviousAddress } from '../../kubernetes/moved-node.ts';
 import type { ManifestStatus, MissingObject } from '../../kubernetes/bootstrap-manifests.ts';
 import type { IchorErrorCode } from '../../base/errors.ts';
+import type { StoppedWork } from '../../kubernetes/volumes/stopped-workloads.ts';
 import type { ConfigDifference } from '../machine-config/diff.ts';
 import type { Barrier, PortProbeResult } from './port-state.ts';
 import type { NodeDrift } from './node-keys.ts';
@@ -39,6 +40,7 @@ import type { EarlierImage } from '../../kubernetes/upgraded-from.ts';
 import type { EffectiveFirewall } from '../../talos/effective/firewall.ts';
 import type { PciDevice } from '../../catalog/hardware/hardware.ts';
 import type { SecondArgoCd } from '../../kubernetes/addons/second-argocd.ts';
+import type { RemovedObjects } from './removed-objects.ts';
 
 export type Fact<T> =
   | { readonly kind: 'read'; readonly value: T; readonly source: string }
@@ -79,6 +81,10 @@ export interface Observation {
   readonly suspendedBudgets?: readonly SuspendedBudget[];
   /** Argo CD and Flux objects that a run has paused to suspend a budget, and not resumed, if any. */
   readonly pausedGitOps?: readonly PausedGitOps[];
+  /** The workloads that a restore of volumes has stopped and not started again, if any. */
+  readonly stoppedWork?: StoppedWork;
+  /** The cluster file has the feature `volume-backup`, and the file with its password does not exist. */
+  readonly lacksVolumePassword?: true;
   /** Read only in a full observation, if a node has a used disk that Talos does not use. */
   readonly attachedVolumes?: Fact<readonly AttachedVolume[]>;
   /** The controllers in the cluster that also upgrade it, if any. */
@@ -87,21 +93,6 @@ export interface Observation {
   readonly balancer?: BalancerReport;
   /** The VIP, if a machine outside the cluster already has it. */
   readonly vipTaken?: string;
-}
-
-/** Objects of an API resource that the target Kubernetes version no longer serves. */
-export interface RemovedObjects {
-  /** `podgroups.scheduling.k8s.io/v1alpha2` */
-  readonly resource: string;
-  /** The object names, with their namespaces. */
-  readonly names: readonly string[];
-  /** The Kubernetes minor that removes the resource. */
-  readonly minor: string;
-  /**
-   * The API version that still serves the objects. If set, `names` lists only objects written through the removed version, each with its
-   * writer.
-   */
-  readonly successor?: string;
 }
 
 /** The result of contacting a machine. `foreign`: its Talos CA is not the bundle's. `mistaken`: it is not the machine in the spec. */

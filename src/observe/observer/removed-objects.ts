@@ -8,7 +8,8 @@ import type { KubernetesSession, LiveObject } from '../../kubernetes/port.ts';
 import { fieldsOf, listField, optional, textField } from '../../base/record.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { visibleText } from '../../base/visible-text.ts';
-import { read, unread, type Fact, type RemovedObjects } from '../facts/observation.ts';
+import { read, unread, type Fact } from '../facts/observation.ts';
+import type { RemovedObjects } from '../facts/removed-objects.ts';
 import { isFullObservation, type ObservationPass } from './passes.ts';
 
 export function removedObjectsPass(cluster: Cluster): ObservationPass {

@@ -93,6 +93,8 @@ async function run(step: TryStep, context: StepContext): Promise<ActionOutcome> 
 const HINTS: Readonly<Record<string, string>> = {
   'etcd-backup':
     'Check the bucket and its keys with `ichor backup list`. A network policy must let the job reach port 50000 of the control planes: `ichor export feature etcd-backup` has one for Cilium.',
+  'volume-backup':
+    'The pods must reach `backup.s3.endpoint`, the bucket must exist, and its keys need list, read, write and delete rights. The next run repeats the test.',
   cni: 'A firewall between the nodes may drop the tunnel: VXLAN is UDP 8472 for Cilium, 4789 for Calico and Flannel. If the MTU is too large, only small packets get through.',
 };
 

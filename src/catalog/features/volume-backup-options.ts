@@ -1,0 +1,91 @@
+/** Reads and checks the options of the feature `volume-backup`. */
+import { byRule } from '../../reference/rules/rules.ts';
+import type { FeatureOptions, FeatureRemark } from './feature.ts';
+import { mapOption, textOption, textsOption } from './options.ts';
+
+const NIGHTLY = '0 3 * * *';
+const DEFAULT_RETENTION = { daily: 7, weekly: 4, monthly: 6 };
+const PERIODS = ['hourly', 'daily', 'weekly', 'monthly', 'yearly'];
+/** The PVCs with which `apply` tests a provisioner. */
+const TEST_CLAIMS = 'kube-system/ichor-test-*';
+
+const HOUR_MS = 3_600_000;
+const DAY_MS = 24 * HOUR_MS;
+const NAMED_SCHEDULES: Readonly<Record<string, string>> = {
+  '@hourly': '0 * * * *',
+  '@daily': '0 0 * * *',
+  '@midnight': '0 0 * * *',
+  '@weekly': '0 0 * * 0',
+  '@monthly': '0 0 1 * *',
+};
+
+export function scheduleOf(options: FeatureOptions): string {
+  return textOption(options, 'schedule') ?? NIGHTLY;
+}
+
+/** The age from which a backup is overdue: the longest pause that such a schedule can have, and time for the job to run. */
+export function overdueAfterMs(options: FeatureOptions): number {
+  const schedule = scheduleOf(options);
+  const [, hour, day, month, weekday] = (NAMED_SCHEDULES[schedule] ?? schedule)
+    .split(/ +/)
+    .map((field) => field !== '*');
+
+  if (month) return 367 * DAY_MS;
+  if (day) return 63 * DAY_MS;
+  if (weekday) return 8 * DAY_MS;
+  return hour ? 30 * HOUR_MS : 3 * HOUR_MS;
+}
+
+/** The flags of `restic forget`. */
+export function retentionFlags(options: FeatureOptions): string {
+  const retention = options['retention'] === undefined ? DEFAULT_RETENTION : mapOption(options, 'retention');
+
+  return Object.entries(retention)
+    .map(([period, count]) => `--keep-${period} ${String(count)}`)
+    .join(' ');
+}
+
+/** Shell patterns for NAMESPACE/NAME. */
+export function excludedPatterns(options: FeatureOptions): readonly string[] {
+  return [TEST_CLAIMS, ...textsOption(options, 'exclude').map((entry) => (entry.includes('/') ? entry : `${entry}/*`))];
+}
+
+/** `claim` is NAMESPACE/NAME. */
+export function isExcludedClaim(options: FeatureOptions, claim: string): boolean {
+  return excludedPatterns(options).some((pattern) =>
+    new RegExp(`^${pattern.replaceAll(/[^\w*/-]/g, String.raw`\$&`).replaceAll('*', '.*')}$`).test(claim),
+  );
+}
+
+export function lintVolumeBackupOptions(options: FeatureOptions): readonly FeatureRemark[] {
+  const schedule = scheduleOf(options);
+  const retention = Object.entries(mapOption(options, 'retention'));
+  const wrongPeriod = retention.find(([period, count]) => !PERIODS.includes(period) || !isCount(count));
+  const wrongClaim = textsOption(options, 'exclude').find((entry) => !/^[a-z0-9*-]+(\/[a-z0-9.*-]+)?$/.test(entry));
+  const error = byRule('feature-option-value');
+
+  return [
+    !/^[\w*/,?-]+(?: +[\w*/,?-]+){4}$/.test(NAMED_SCHEDULES[schedule] ?? schedule) && {
+      ...error,
+      option: 'schedule',
+      message: '`schedule` is not a cron schedule',
+      hint: 'Write five fields in quotes, such as "0 3 * * *" for 03:00 UTC.',
+    },
+    (wrongPeriod !== undefined || (options['retention'] !== undefined && retention.length === 0)) && {
+      ...error,
+      option: 'retention',
+      message: `\`retention\` needs a whole number above 0 for one or more of ${PERIODS.join(', ')}`,
+      hint: 'Write `retention: { daily: 7, weekly: 4, monthly: 6 }`, and adjust the numbers.',
+    },
+    wrongClaim !== undefined && {
+      ...error,
+      option: 'exclude',
+      message: `\`exclude\` has \`${wrongClaim}\`, which names no PVC and no namespace`,
+      hint: 'Write NAMESPACE/NAME or NAMESPACE. A * stands for any text.',
+    },
+  ].filter((remark) => remark !== false);
+}
+
+function isCount(value: unknown): boolean {
+  return typeof value === 'number' && Number.isInteger(value) && value > 0;
+}
