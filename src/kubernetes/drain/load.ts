@@ -93,7 +93,7 @@ interface LocalClaim {
 /** Matches `kubernetes.io/hostname` and its equivalents in local-disk CSI drivers: `topology.topolvm.io/node`, `openebs.io/nodeid`. */
 const NODE_LABEL = /\/(hostname|node|nodename|nodeid)$/;
 
-function localClaim(volume: LiveObject): LocalClaim | undefined {
+export function localClaim(volume: LiveObject): LocalClaim | undefined {
   const spec = map(volume, 'spec');
   const claim = map(spec, 'claimRef');
   const [pin, ...others] = objects(map(map(spec, 'nodeAffinity'), 'required')['nodeSelectorTerms'])
@@ -114,7 +114,7 @@ function localClaim(volume: LiveObject): LocalClaim | undefined {
 }
 
 /** Includes hostPath volumes that are bound to no node: their data is wherever their pod runs. */
-function claimPaths(volumes: readonly LiveObject[]): ReadonlyMap<string, string> {
+export function claimPaths(volumes: readonly LiveObject[]): ReadonlyMap<string, string> {
   const paths = new Map<string, string>();
   for (const spec of volumes.map((volume) => map(volume, 'spec'))) {
     const claim = map(spec, 'claimRef');

@@ -6,7 +6,7 @@ function clusterWithPod(phase: string, ownerReferences: readonly object[]): Para
   const pod = {
     kind: 'Pod',
     metadata: { name: 'shell', namespace: 'default', ownerReferences },
-    spec: { nodeName: 'cp-1' },
+    spec: { nodeName: 'cp-1', volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }] },
     status: { phase, conditions },
   };
 
@@ -26,6 +26,18 @@ test.each([
   const before = await readWorkloadSnapshot(clusterWithPod('Running', owners), { node: 'cp-1' });
 
   const after = await readWorkloadSnapshot(clusterWithPod(phase, owners), { node: 'cp-1', before });
+
+  expect(describeRegression(before, after)).toBe(expected);
+});
+
+test.each([
+  ['default/data', undefined],
+  ['other/data', 'Cluster default/db (0 of 1 ready)'],
+])('after a wipe of the PVC %s, only the pods of other PVCs are waited for', async (claim, expected) => {
+  const query = { node: 'cp-1', erasedClaims: [claim] };
+  const before = await readWorkloadSnapshot(clusterWithPod('Running', OPERATOR), query);
+
+  const after = await readWorkloadSnapshot(clusterWithPod('Pending', OPERATOR), { node: 'cp-1', before });
 
   expect(describeRegression(before, after)).toBe(expected);
 });

@@ -32,11 +32,13 @@ export interface WorkloadSnapshotQuery extends KubernetesCallOptions {
   readonly node: string;
   /** The snapshot from before the disruption. Its pods are looked up wherever they run now. */
   readonly before?: WorkloadSnapshot | undefined;
+  /** PVCs that the disruption erases, as NAMESPACE/NAME. Their users are left out, since they may not start before a restore. */
+  readonly erasedClaims?: readonly string[];
 }
 
 export async function readWorkloadSnapshot(
   session: Pick<KubernetesSession, 'nodes' | 'objects'>,
-  { node, before, ...options }: WorkloadSnapshotQuery,
+  { node, before, erasedClaims = [], ...options }: WorkloadSnapshotQuery,
 ): Promise<WorkloadSnapshot> {
   const own =
     before === undefined ? await listPods(session.objects, { fieldSelector: `spec.nodeName=${node}` }, options) : [];
@@ -48,6 +50,11 @@ export async function readWorkloadSnapshot(
   ]);
   const { allocatable = {}, unschedulable = false, taints = [] } = nodes.find(({ name }) => name === node) ?? {};
   const barriers = barriersOf({ unschedulable, taints });
+  const emptied = own
+    .filter(({ namespace, claims }) => claims.some((claim) => erasedClaims.includes(`${namespace}/${claim}`)))
+    .map(podOwnerName);
+  const isExpected = ([name]: readonly [string, unknown]): boolean => !emptied.includes(name);
+
   return {
     barred:
       before === undefined ? barredPods(own, barriers) : await stillBarred(session.objects, before, barriers, options),
@@ -55,8 +62,13 @@ export async function readWorkloadSnapshot(
     devices: new Map(
       Object.entries(allocatable).flatMap(([name, value]) => (name.includes('/') ? [[name, quantity(value)]] : [])),
     ),
-    workloads: new Map(lists.flat().map((workload) => [nameOf(workload), countOf(workload)])),
-    others,
+    workloads: new Map(
+      lists
+        .flat()
+        .map((workload) => [nameOf(workload), countOf(workload)] as const)
+        .filter(isExpected),
+    ),
+    others: new Map([...others].filter(isExpected)),
     attachments: new Map(attachments.map(attachmentOf)),
   };
 }

@@ -1,4 +1,6 @@
 /** The core's entry for modules outside `lifecycle/`: plans, consents, the runner and the engine. */
+import { saveVolumes } from './precautions/save-volumes.ts';
+import { startStopped } from './precautions/start-workloads.ts';
 import type { StepDefinition } from './step/step-kind.ts';
 import { checkGates } from './precautions/check-gates.ts';
 import { passGates } from './precautions/pass-gates.ts';
@@ -59,6 +61,8 @@ export const CORE_STEPS: readonly StepDefinition[] = [
   probePods,
   resumeBudget,
   resumeGitOps,
+  saveVolumes,
+  startStopped,
   saveEtcd,
   saveKept,
   uncordon,

@@ -1,6 +1,7 @@
 /** Replaces secrets of the running cluster. Why no node is ever locked out: docs/design/20-a-rotation-reads-its-phase.md. */
 import { IchorError } from '../../base/errors.ts';
 import { byRule } from '../../reference/rules/rules.ts';
+import { hasVolumeBackup, volumePasswordOf } from '../../spec/volume-backup.ts';
 import { SECRET_TITLES, type SecretChange, type SecretName } from '../../talos/secrets-bundle.ts';
 import { endpointGapFindings } from '../core/plan/endpoint-gaps.ts';
 import { planOf } from '../core/plan/finish-plan.ts';
@@ -101,7 +102,7 @@ function addBundleWarningsAndConsents(
     });
 }
 
-function endingOf({ plan, facts: { changes, file, copy } }: Run<Rotation>, isAll: boolean): Ending {
+function endingOf({ input, plan, facts: { changes, file, copy } }: Run<Rotation>, isAll: boolean): Ending {
   const ids = finishSecrets.among(plan.steps).flatMap(({ args }) => args.secrets);
   const titles = changes
     .filter(({ id }) => ids.includes(id))
@@ -127,6 +128,9 @@ function endingOf({ plan, facts: { changes, file, copy } }: Run<Rotation>, isAll
       ? [
           'Not rotated: the values in your Kubernetes Secrets, the secrets of features, and the age key (`ichor secrets rotate FILE --age KEY`). Older backups still hold the old secrets: rotate again after you restore one onto blank machines.',
         ]
+      : []),
+    ...(hasVolumeBackup(input.cluster)
+      ? [`The password of the volume backups in ${volumePasswordOf(input.cluster)?.path} stays the same.`]
       : []),
   ];
   return {

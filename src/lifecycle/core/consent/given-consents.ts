@@ -129,6 +129,7 @@ function namesSomething(token: string, { cluster, machines, addons, gates, facto
   const [action = '', subject = ''] = token.split(/:(.*)/s);
   const [head = '', name = '', ...more] = subject.split('/');
   if (head === 'addon' && ['adopt', 'downgrade'].includes(action) && addons.includes(name)) return true;
+  if (action === 'erase' && head === 'pvc' && more.length === 1) return true;
   if (action === 'overwrite' && head === 'version') return ['talos', 'kubernetes'].includes(name);
   switch (action) {
     case 'destroy':
@@ -143,7 +144,9 @@ function namesSomething(token: string, { cluster, machines, addons, gates, facto
       return head === 'budget' && more.length === 1;
     case 'skip':
       if (subject === 'bootstrap-check') return true;
-      return head === 'gate' ? gates.includes(name) : ['backup', 'way-back'].includes(head) && machines.includes(name);
+      return head === 'gate'
+        ? gates.includes(name)
+        : ['backup', 'volume-backup', 'way-back'].includes(head) && machines.includes(name);
     case 'interrupt':
       return subject === 'pod-network' || machines.includes(head);
     case 'sync':

@@ -26,8 +26,11 @@ import {
   type ObservedVolume,
 } from '../../../observe/facts/observation.ts';
 import { SKIP_GATES, skippedGates } from '../consent/consent.ts';
+import { claimsErasedBy } from '../step/save-claims.ts';
 import type { Step } from '../step/step.ts';
 import type { Traits } from '../step/traits.ts';
+import { nodeObjectName } from '../step/volume-paths.ts';
+import { serverOf } from '../step/volume-task.ts';
 import { isWipe, storageSkippedBefore, withSkipOffer } from '../step/wipes.ts';
 import type { BudgetHolds } from './budget-holds.ts';
 import type { DisruptionLog } from './disrupted-nodes.ts';
@@ -105,7 +108,11 @@ export class NodeClearing {
       }
       if (why !== undefined) return withSkipOffer(`the cluster to tolerate losing ${node}: ${why}`, this);
       if (this.#workloadsBefore === undefined) this.#wasCordoned = isCordonedByOwner(registered);
-      this.#workloadsBefore ??= await readWorkloadSnapshot(session, { node: registered.name, signal });
+      this.#workloadsBefore ??= await readWorkloadSnapshot(session, {
+        node: registered.name,
+        erasedClaims: claimsErasedBy(this.#deps.step),
+        signal,
+      });
       this.#volumes ??= await this.#readVolumes(signal);
       return undefined;
     } catch (reason) {
@@ -217,6 +224,13 @@ export class NodeClearing {
     this.#undrainedPods = await runningReplicas(objects, registered.name, { signal }).catch(() => []);
     if (registered.ready) await this.#stopVolumeUsers(objects, registered.name, signal);
     return false;
+  }
+
+  /** Cordons the node until the step ends, also if the step does not drain it. */
+  async keepPodsOff(observation: Observation, signal: AbortSignal): Promise<void> {
+    const { node, tools } = this.#deps;
+
+    await this.#cordon(serverOf(tools), nodeObjectName(node, observation), signal);
   }
 
   async #readScope(name: string, observation: Observation, signal: AbortSignal): ReturnType<typeof readDrainScope> {

@@ -5,12 +5,13 @@ import { optional } from '../../../base/record.ts';
 import { monotonic, sleep } from '../../../base/system.ts';
 import { AwaitedPod } from './awaited-pod.ts';
 import type { BudgetHolds } from './budget-holds.ts';
+import { ClaimSaver } from './claim-saver.ts';
 import { observeBeforeDisruption, type Clearance } from './disruption-gate.ts';
 import type { Engine, StepOutcome } from './engine.ts';
 import type { HeadStart } from './control-planes-first.ts';
 import type { JoiningWorkers } from './joining-workers.ts';
 import { NodeClearing } from './node-clearing.ts';
-import { countsTowardDisruptionLimit, violationsOfStart, type Violation } from '../plan/invariants.ts';
+import { countsTowardDisruptionLimit } from '../plan/invariants.ts';
 import type { NodeSpec } from '../../../spec/model.ts';
 import type { ReleaseSlot, Limiter } from '../../../observe/discovery/concurrency-limit.ts';
 import { monotonicTime, nodeIn, type Observation } from '../../../observe/facts/observation.ts';
@@ -22,6 +23,7 @@ import { waitForChange } from './wait-for-change.ts';
 import type { Step } from '../step/step.ts';
 import type { ActionOutcome, BootServers, Clearing, StepContext } from '../step/step-context.ts';
 import { traitsOf, type StepAction, type StepDefinition } from '../step/step-kind.ts';
+import { startViolations } from './start-violations.ts';
 import { SteadinessWatch } from './steadiness.ts';
 import { OwnerWait } from './owner-wait.ts';
 import { breakError, BreakWatch } from './break-watch.ts';
@@ -67,6 +69,7 @@ export class StepRun {
   /** The observation right before the last call. */
   #observationBeforeCall: Observation | undefined;
   #acceptedCalls = 0;
+  readonly #claims: ClaimSaver;
   #evidence: string | undefined;
   readonly #report: StepReport;
   readonly #steadiness = new SteadinessWatch();
@@ -105,6 +108,7 @@ export class StepRun {
     const { engine, step } = deps;
     this.#whileWaiting = deps.kind.whileWaiting?.(step, engine.tools, report);
     this.#clearing = new NodeClearing({ ...engine, ...deps, node: step.node ?? '', report });
+    this.#claims = new ClaimSaver(step, this.#clearing);
   }
 
   async run(signal: AbortSignal): Promise<StepOutcome> {
@@ -163,7 +167,7 @@ export class StepRun {
       if (cause?.isFinal === true) return this.#report.fail(deadEndError(cause));
       const broke = this.#isDue ? undefined : await this.#breaks.follow(this.#latestObservation, signal);
       if (broke !== undefined) return this.#report.fail(await breakError(engine, this.#deps.step, broke, signal));
-      const spent = monotonic(engine.clock) - this.#startedAt;
+      const spent = monotonic(engine.clock) - this.#startedAt - this.#claims.tookMs;
       if (spent >= kind.deadlineMs) return this.#report.fail(deadlineError(this.#deps, wait, spent, cause));
       this.#report.wait(wait.what, cause, wait.isQueued !== undefined, wait.note);
       this.#report.noteOverdue(wait, spent);
@@ -313,7 +317,7 @@ export class StepRun {
   async #observePeers(observation: Observation, signal: AbortSignal): Promise<Clearance> {
     const { engine, step } = this.#deps;
     const isDisruptive = countsTowardDisruptionLimit(step, observation);
-    if (isDisruptive && this.#violations(observation).length > 0 && !hasSecondNode(observation))
+    if (isDisruptive && startViolations(this.#deps, observation).length > 0 && !hasSecondNode(observation))
       return { kind: 'seen', observation };
     const waitingFor = await engine.lease?.admit(step, observation, signal);
     if (waitingFor !== undefined) return { kind: 'wait', waitingFor };
@@ -347,7 +351,7 @@ export class StepRun {
 
   /** Returns undefined if the step may act now. Throws if a violation is permanent. */
   #checkLimits(observation: Observation): Wait | undefined {
-    const violations = this.#violations(observation);
+    const violations = startViolations(this.#deps, observation);
     const permanent = violations.find(({ invariant }) => invariant !== 'max-unavailable');
     const now = monotonic(this.#deps.engine.clock);
     this.#quorumFailingSince =
@@ -359,20 +363,6 @@ export class StepRun {
     return limit && turnWait(limit);
   }
 
-  #violations(observation: Observation): readonly Violation[] {
-    const { engine, step, disruptions, joining } = this.#deps;
-    const {
-      cluster,
-      tools: { confirmed },
-    } = engine;
-    return violationsOfStart(step, disruptions.inProgress(), {
-      cluster,
-      observation,
-      confirmed,
-      joining: joining.names,
-    });
-  }
-
   /** Runs the action and returns the next wait reason. */
   async #call(action: StepAction, observation: Observation, signal: AbortSignal): Promise<string> {
     const { engine, step } = this.#deps;
@@ -382,12 +372,15 @@ export class StepRun {
       ...engine.tools,
       signal,
       observation,
+      holder: engine.lease?.holder,
       precedesWipe: this.#clearing.precedesWipe,
       prefetched: this.#deps.prefetched,
       observeAll: () => engine.observer.observe(wholeRequest(engine), signal),
       report: this.#report.progress,
       clearNode: (whenEmpty?: () => Promise<void>) => this.#clearNode(observation, signal, whenEmpty),
     };
+    const unsaved = await this.#claims.whyNotYet(context);
+    if (unsaved !== undefined) return unsaved;
     if ((await engine.changes?.keepFormerConfig(step, signal)) === false) return `${step.node} to report its config`;
     await this.#breaks.noteBefore(observation, signal);
     await engine.lease?.prepareFor(step);

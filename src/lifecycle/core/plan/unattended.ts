@@ -63,7 +63,8 @@ export function whyNotUnattended(step: Step, input: UnattendedInput): string | u
   if (traits.takesFrom !== undefined) return `it takes the data from under ${traits.takesFrom.join(', ')}`;
   if (traits.waitsWith !== undefined)
     return `it belongs together with a change that never runs unattended (${traits.waitsWith.join(', ')})`;
-  const barred = BARRED_TRAITS.find(([trait]) => Boolean(traits[trait]))?.[1] ?? BARRED_IMPACTS[step.impact];
+  const barred =
+    traits.needsPerson ?? BARRED_TRAITS.find(([trait]) => Boolean(traits[trait]))?.[1] ?? BARRED_IMPACTS[step.impact];
   if (barred !== undefined) return barred;
   if (traits.isRoutine !== true && !onlyWaits(step)) return 'it never runs unattended';
   const [consent] = ownConsents(step, input);

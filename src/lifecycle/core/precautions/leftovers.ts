@@ -1,4 +1,4 @@
-/** Plans the cleanup after a killed run: cordons, suspended budgets, paused GitOps, and overdue gates. */
+/** Plans the cleanup after a killed run: cordons, suspended budgets, stopped workloads, paused GitOps, and overdue gates. */
 import { etcdAlarms } from '../../../observe/facts/node-state.ts';
 import { planGitOps } from './resume-gitops.ts';
 import { planGates } from './pass-gates.ts';
@@ -6,6 +6,7 @@ import { countsTowardDisruptionLimit } from '../plan/invariants.ts';
 import { planBudgets } from './resume-budget.ts';
 import type { Step } from '../step/step.ts';
 import type { Draft } from '../step/draft.ts';
+import { planStoppedWorkloads } from './start-workloads.ts';
 import { planUncordons } from './uncordon.ts';
 import { traitsOf } from '../step/step-kind.ts';
 
@@ -15,6 +16,7 @@ export function planLeftovers(draft: Draft, except: readonly string[] = []): voi
   if (etcdAlarms(draft.input.observation).length > 0) return;
   planUncordons(draft, except);
   planBudgets(draft);
+  planStoppedWorkloads(draft);
   planGitOps(draft);
   planGates(draft);
 }

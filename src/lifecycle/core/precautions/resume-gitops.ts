@@ -25,7 +25,7 @@ export const resumeGitOps = defineStep<GitOpsStep>({
   action: { run },
 });
 
-/** GitOps resumes after the budgets are restored; otherwise it would restore them itself. */
+/** GitOps resumes after the budgets and workloads are restored; otherwise it would restore them itself. */
 export function planGitOps(draft: Draft): void {
   const { pausedGitOps = [] } = draft.input.observation;
   const [first] = pausedGitOps;
@@ -35,7 +35,9 @@ export function planGitOps(draft: Draft): void {
     // `by` is untrusted text from the cluster.
     because: `${visibleText(first.by)} paused it and did not resume it`,
     impact: 'live',
-    waitsFor: draft.steps.filter(({ kind }) => kind === 'resume-budget').map(({ id }) => id),
+    waitsFor: draft.steps
+      .filter(({ kind }) => kind === 'resume-budget' || kind === 'start-workloads')
+      .map(({ id }) => id),
     waitingFor: 'GitOps to sync again',
     estimateMs: 1_000,
   });

@@ -1,6 +1,7 @@
 /** Finds the claims, host folders and Longhorn replicas whose data a step destroys or unmounts. */
 import { optional } from '../../../base/record.ts';
 import { shellWord } from '../../../base/shell-word.ts';
+import { VOLUME_BACKUP_PLACES } from '../../../catalog/features/volume-backup.ts';
 import { mountPathOf } from '../../../images/disks/volume-documents.ts';
 import { losingLastReplica } from '../../../kubernetes/drain/longhorn.ts';
 import { podName } from '../../../kubernetes/drain/pods.ts';
@@ -10,6 +11,7 @@ import { nodeIn, valueOf, type Observation } from '../../../observe/facts/observ
 import { byRule } from '../../../reference/rules/rules.ts';
 import type { Finding } from '../../../spec/finding.ts';
 import type { Plan } from '../plan/plan.ts';
+import { claimBackupOf, claimsErasedBy } from '../step/save-claims.ts';
 import { traitsOf } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
 import {
@@ -166,6 +168,9 @@ interface Loss extends Place {
   readonly fate: string;
   /** Pods keep their plain host folders. */
   readonly isOfKubelet?: true;
+  /** Whether a wipe's run backs up the local-path PVCs that it has `erased`. */
+  readonly backup?: ReturnType<typeof claimBackupOf>;
+  readonly erased?: readonly string[];
 }
 
 function wipeOf(step: Step, observation: Observation): Loss {
@@ -173,7 +178,7 @@ function wipeOf(step: Step, observation: Observation): Loss {
   const facts = nodeIn(observation, name)?.facts;
   const has = wipedPathMatcher(step, facts);
   const mounts = ((facts && valueOf(facts.volumes)) ?? []).flatMap(({ id }) => mountPathOf(id) ?? []).filter(has);
-  return { name, has, mounts, fate: 'is wiped' };
+  return { name, has, mounts, fate: 'is wiped', backup: claimBackupOf(step), erased: claimsErasedBy(step) };
 }
 
 /** Names the claims and host folders that have data in the place. */
@@ -186,11 +191,7 @@ export function placeFindings(loss: Loss, load: ClusterLoad, observation: Observ
       describeClaims(claims, load),
       isOfKubelet
         ? 'The files stay on the disk, but a pod that starts afterwards may not find them. Keep the entry while the claims are in use.'
-        : `The claims stay bound. ${copyHint(
-            name,
-            claims.flatMap((claim) => load.claimPaths?.get(claim) ?? []),
-            observation,
-          )}`,
+        : `The claims stay bound. ${keepHint(loss, claims, load, observation)}`,
     );
   const claims = claimsIn(loss, node, load);
   // The finding of the folders names these by their pods.
@@ -212,6 +213,19 @@ export function placeFindings(loss: Loss, load: ClusterLoad, observation: Observ
       claims.filter((claim) => !load.localClaims.has(claim) && !shown.includes(claim)),
     ),
   ];
+}
+
+function keepHint(
+  { name, backup, erased = [] }: Loss,
+  claims: readonly string[],
+  load: ClusterLoad,
+  observation: Observation,
+): string {
+  const paths = claims.flatMap((claim) => load.claimPaths?.get(claim) ?? []);
+  if (backup === 'all' && claims.every((claim) => erased.includes(claim)))
+    return 'Afterwards, `ichor status` names the command that restores their files.';
+
+  return `${backup === 'none' ? 'Ichor has no backup of them. ' : ''}${copyHint(name, paths, observation)}`;
 }
 
 /** The claims, host folders and last Longhorn replicas that the node loses with EPHEMERAL. A claim without a known path counts. */
@@ -254,14 +268,16 @@ function hostPathFindings({ name, has, fate }: Loss, load: ClusterLoad, observat
   );
 }
 
+/** The host folders of their pods hold replicas and PVCs, which are reported by themselves. */
+const STORAGE_NAMESPACES: readonly string[] = ['longhorn-system', VOLUME_BACKUP_PLACES.namespace];
+
 function hostPathUsers(
   node: string,
   load: ClusterLoad,
   isWiped: (path: string) => boolean,
 ): ReadonlyMap<string, ReadonlySet<string>> {
   const users = new Map<string, Set<string>>();
-  // Longhorn's folders hold replicas, which are reported by themselves.
-  for (const pod of load.pods.filter((one) => one.node === node && one.namespace !== 'longhorn-system')) {
+  for (const pod of load.pods.filter((one) => one.node === node && !STORAGE_NAMESPACES.includes(one.namespace))) {
     const unpinned = pod.claims.filter((claim) => !load.localClaims.has(`${pod.namespace}/${claim}`));
     const paths = [...pod.hostPaths, ...unpinned.flatMap((claim) => claimedPaths(pod, claim, load))];
     for (const path of paths.filter(isWiped)) users.set(path, (users.get(path) ?? new Set<string>()).add(podName(pod)));
@@ -304,7 +320,8 @@ function copyHint(node: string, paths: readonly string[], observation: Observati
 
 const LAST_REPLICA = 'these Longhorn volumes lose their last complete replica';
 const AWAITED_REPLICAS = 'The run waits before this wipe until they have a replica on another disk.';
-const MORE_REPLICAS = 'Give these volumes a replica on another node first, or back them up.';
+const MORE_REPLICAS =
+  'Give these volumes a replica on another node first, or back them up with Longhorn. Ichor knows nothing of its backups.';
 
 /** The volumes that lose all replicas which the earlier wipes have left. */
 function lastReplicas(

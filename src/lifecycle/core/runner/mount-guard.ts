@@ -130,7 +130,7 @@ async function readMountUse(step: Step, access: Access, read: ReadLoad): Promise
   const node = nodeObjectName(name, access.observation);
   const uses: MountUse[] = [];
 
-  for (const id of [...releases.filter((one) => isWorking(one, facts)), ...adds]) {
+  for (const id of [...releases.filter((one) => isWorkingVolume(one, facts)), ...adds]) {
     const isNew = adds.includes(id);
     const content = isNew ? await readContent(name, id, access) : undefined;
     const mount = { id, isNew, isCovered: content === 'files' };
@@ -176,7 +176,7 @@ async function readConfiguredUse(
 }
 
 /** False for a volume that has failed, or whose disk is gone. Device-mapper devices are not among the disks. */
-function isWorking(id: string, facts: NodeFacts | undefined): boolean {
+export function isWorkingVolume(id: string, facts: NodeFacts | undefined): boolean {
   const { phase, disk } = (facts && valueOf(facts.volumes))?.find((volume) => volume.id === id) ?? {};
   if (phase !== 'ready') return false;
   if (disk === undefined || /^\/dev\/(dm-|mapper\/|loop)/.test(disk)) return true;

@@ -34,6 +34,7 @@ import { openProbeMemory } from '../precautions/probe-note.ts';
 import { fleetOf, type PlanInput } from '../step/draft.ts';
 import type { Step } from '../step/step.ts';
 import { operationGuard, type BundleGuard } from './bundle-guard.ts';
+import { withClaimBackups } from './claim-backups.ts';
 import { readOverwrittenClaims, withDrainFindings } from './drain-findings.ts';
 import type { Operation, Reading, RunDeps } from './operation.ts';
 import { withConsequences } from '../plan/consequences.ts';
@@ -80,7 +81,9 @@ export async function readOperation<Facts>(
   const allowed = operation.isUnattended ? unattendedSubplan(whole, input) : whole;
   const asked = mayRefuse ? await withObstacles(deps.tools, { plan: allowed, observation }, signal) : allowed;
   const careful = withPrecautions(asked, input, probes, canStop);
-  const saving = isForDrift ? careful : await withBackupObstacle(deps.tools, careful);
+  const saving = isForDrift
+    ? careful
+    : await withClaimBackups(await withBackupObstacle(deps.tools, careful), input, deps.tools, signal);
   const complete = withConsents(saving, input, deps.consents);
   const drafted = mayRefuse ? withoutRefusedWork(complete, input) : complete;
   const findings = [...drafted.findings, ...((await operation.readFindings?.(deps, drafted, signal, input)) ?? [])];

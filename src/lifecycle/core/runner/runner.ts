@@ -134,7 +134,22 @@ async function endRun(operation: Operation, run: Run): Promise<Ending> {
   const hasSucceeded = ending.exit === 0 || ending.exit === ERROR_CODES['changes-pending'].exit;
   if (hasSucceeded && mayHaveGatheredDns(run)) await spreadDns(run);
 
+  if (hasSucceeded && operation.converges !== true) await noteUnrestoredClaims(run);
+
   return ending;
+}
+
+/** `apply` judges the whole cluster at its end. Another run that has erased PVCs still names the way to get them back. */
+async function noteUnrestoredClaims({ parts, input, plan, steps, progress, signal }: Run): Promise<void> {
+  const hasErased = plan.findings.some(({ rule }) => rule === 'volumes-backed-up' || rule === 'volumes-not-backed-up');
+  if (!hasErased || steps.some((step) => traitsOf(step).givesUpQuorum === true)) return;
+
+  const atOnce = { checksMs: 0, causesMs: 0, isOpen: () => false };
+  const found = await parts
+    .assess({ observation: input.observation, plan }, atOnce, signal)
+    .catch(() => void signal.throwIfAborted());
+  const unrestored = found?.causes.filter(({ rule }) => rule === 'volume-not-restored') ?? [];
+  if (unrestored.length > 0) progress.causes = unrestored;
 }
 
 async function perform(operation: Operation, run: Run, preparing: readonly Step[]): Promise<readonly StepOutcome[]> {

@@ -1,5 +1,6 @@
 /** The tools passed to a step's action, and the action's result types. */
 import type { AddonInstaller, CniInGit } from '../../../addons/index.ts';
+import type { VolumeBackups } from '../../../backup/volumes/port.ts';
 import type { ProbeResult } from '../../../health/object-evidence.ts';
 import type { KubernetesSession } from '../../../kubernetes/port.ts';
 import type { NodeMachines } from '../../../providers/proxmox/machines.ts';
@@ -80,6 +81,8 @@ export interface StepTools {
   readonly snapshots: SnapshotStore;
   /** Saves the Secrets that the cluster file lists under `keep`, and resolves with the path of the saved file. */
   readonly saveKept: (signal: AbortSignal) => Promise<string>;
+  /** Absent unless the cluster file has the feature `volume-backup`. */
+  readonly volumeBackups?: VolumeBackups | undefined;
   readonly probes?: ProbeMemory;
   /** Asks the doctor's rules why a pod probe fails. Undefined unless they know a cause that lasts. */
   readonly explainProbe?: (results: readonly ProbeResult[], signal: AbortSignal) => Promise<ProbeCause | undefined>;
@@ -127,6 +130,8 @@ export interface StepContext extends StepTools {
   /** The observation right before the action. */
   readonly observation: Observation;
   readonly report: Report;
+  /** This run's name in what it records in the cluster. */
+  readonly holder?: string | undefined;
   /** Reads all facts of all nodes, for a guard that a planner shares. */
   readonly observeAll?: () => Promise<Observation>;
   /** This step, or one that the round has yet to finish, wipes data. */

@@ -3,6 +3,7 @@
  * "done" is always based on an observation.
  */
 import { IchorError, type IchorErrorCode } from '../../../base/errors.ts';
+import { counted } from '../../../base/plural.ts';
 import { optional } from '../../../base/record.ts';
 import type { ConfigObservation, FactName, NodeObservation, Observation } from '../../../observe/facts/observation.ts';
 import type { ConfigDifference } from '../../../observe/machine-config/diff.ts';
@@ -216,7 +217,11 @@ export function outcomeOf(step: Step): Outcome & Required<Pick<Outcome, 'does' |
 
 /** What the step does, without a drain for which there is no other node. */
 export function shownActions(step: Step): readonly string[] {
-  return outcomeOf(step).does.filter((action) => action !== 'drain' || step.args['isUndrained'] !== true);
+  const actions = outcomeOf(step).does.filter((action) => action !== 'drain' || step.args['isUndrained'] !== true);
+  const { savesClaims } = step.args;
+  if (typeof savesClaims !== 'object') return actions;
+
+  return actions.toSpliced(actions.indexOf('drain') + 1, 0, `back up ${counted(savesClaims.length, 'PVC')}`);
 }
 
 /** True if a planned step already sends this change. */

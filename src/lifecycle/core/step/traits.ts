@@ -6,6 +6,8 @@ import type { ConsentAction } from '../consent/consent.ts';
 export interface Traits {
   /** The step may run unattended, unless another trait forbids it (`plan/unattended.ts`). */
   readonly isRoutine?: boolean;
+  /** Why this step of a routine kind may not run unattended. */
+  readonly needsPerson?: string | undefined;
   /** The step changes nothing, although its kind has an action. */
   readonly onlyWaits?: boolean;
   /** The node is unavailable for a while, so the disruption limits and the quorum check apply. */

@@ -1,0 +1,64 @@
+/** Starts the workloads that a restore of volumes has stopped. That restore ends with this step, and so does the next run after a kill. */
+import { IchorError } from '../../../base/errors.ts';
+import { visibleText } from '../../../base/visible-text.ts';
+import { startWorkloads } from '../../../kubernetes/volumes/stopped-workloads.ts';
+import { registeredNode } from '../../../observe/facts/kubernetes-nodes.ts';
+import type { Draft } from '../step/draft.ts';
+import type { StepContext } from '../step/step-context.ts';
+import { defineStep, done, due, pending } from '../step/step-kind.ts';
+import type { ClusterStep, Texts } from '../step/step.ts';
+import { readJobTemplate, runVolumeTask, serverOf } from '../step/volume-task.ts';
+
+/** `nodes` may still have a task or fetched files of the restore. */
+type StartStep = ClusterStep<{ workloads: Texts; nodes?: Texts }>;
+
+export const startStopped = defineStep<StartStep>({
+  kind: 'start-workloads',
+  scope: 'control-planes',
+  reads: [],
+  readsKubernetes: true,
+  deadlineMs: 15 * 60_000,
+  traits: () => ({ isRoutine: true, cleansUp: true }),
+  describe: ({ args }) =>
+    args.workloads.length === 0 ? 'end the restore of volumes' : `start ${args.workloads.join(', ')} again`,
+  judge(step, { kubernetes }, _before, accepted = 0) {
+    if (kubernetes.kind === 'unread') return pending(`the Kubernetes API (${kubernetes.why})`);
+
+    return accepted > 0 ? done('nothing is stopped or paused any more') : due(step.waitingFor);
+  },
+  action: {
+    async run({ args }, context) {
+      const isReady = (node: string): boolean => registeredNode(node, context.observation)?.ready === true;
+      for (const node of (args.nodes ?? []).filter(isReady)) await tidyUp(node, context);
+
+      await startWorkloads(serverOf(context), { signal: context.signal });
+      return { kind: 'accepted', evidence: 'nothing is stopped or paused any more' };
+    },
+  },
+});
+
+/** No pod may start while a swap still runs, or while its folder is missing. */
+async function tidyUp(node: string, context: StepContext): Promise<void> {
+  if ((await readJobTemplate(serverOf(context), node, context.signal)) === undefined) return;
+
+  const why = await runVolumeTask({ node, task: 'tidy' }, context);
+  if (why === undefined) return;
+
+  throw new IchorError('failed', `the interrupted restore on ${node} could not be cleared away: ${why}`, {
+    hint: 'The workloads stay stopped until that has worked. Fix the cause, and run `ichor apply`.',
+  });
+}
+
+export function planStoppedWorkloads(draft: Draft): void {
+  const { stoppedWork } = draft.input.observation;
+  if (stoppedWork === undefined) return;
+
+  startStopped.add(draft, {
+    args: { workloads: Object.keys(stoppedWork.workloads).map(visibleText), nodes: stoppedWork.nodes },
+    // `by` is untrusted text from the cluster.
+    because: `${visibleText(stoppedWork.by)} stopped them for a restore, and did not finish`,
+    impact: 'live',
+    waitingFor: 'the workloads to be started again',
+    estimateMs: 10_000,
+  });
+}

@@ -1,0 +1,263 @@
+/** Says how old the backup of each local-path PVC is that a plan erases, and makes the run save them once more. */
+import { ageText } from '../../../backup/names.ts';
+import { historiesOf, parseHistoryMark, presentBackup } from '../../../backup/volumes/histories.ts';
+import { WrongPasswordError, type VolumeBackup } from '../../../backup/volumes/port.ts';
+import { messageOf } from '../../../base/errors.ts';
+import { timeoutSignal } from '../../../base/system.ts';
+import { listLocalPathClaims, type LocalPathClaim } from '../../../kubernetes/volumes/local-path-claims.ts';
+import { readClaimFolder, type ClaimFolder } from '../../../observe/facts/claim-folder.ts';
+import { registeredNode } from '../../../observe/facts/kubernetes-nodes.ts';
+import { nodeIn, read, unread, valueOf, type Fact } from '../../../observe/facts/observation.ts';
+import { byRule } from '../../../reference/rules/rules.ts';
+import type { Finding } from '../../../spec/finding.ts';
+import { backedUpNode, coverageOf } from '../../../spec/volume-backup.ts';
+import { isOnlyVoter } from '../plan/invariants.ts';
+import type { Plan } from '../plan/plan.ts';
+import { wouldBeRefused } from '../plan/refusal.ts';
+import { saveVolumes } from '../precautions/save-volumes.ts';
+import { openNode } from '../step/change-node.ts';
+import { draftOf, type PlanInput } from '../step/draft.ts';
+import { criticalPathMs } from '../step/estimates.ts';
+import { skipSaveToken } from '../step/save-claims.ts';
+import type { StepTools } from '../step/step-context.ts';
+import { onlyWaits, traitsOf } from '../step/step-kind.ts';
+import type { Step, Texts } from '../step/step.ts';
+import { isBelowMountOf, nodeObjectName, wipedPathMatcher } from '../step/volume-paths.ts';
+import { readLivePassword, serverOf } from '../step/volume-task.ts';
+import { isWipe } from '../step/wipes.ts';
+import { isWorkingVolume } from './mount-guard.ts';
+
+type Tools = Pick<StepTools, 'kubernetes' | 'volumeBackups' | 'reach'>;
+
+/** What one step erases. */
+interface Loss {
+  readonly step: Step;
+  readonly node: string;
+  readonly claims: readonly LocalPathClaim[];
+  /** Why no new backup can be taken. */
+  readonly whyUnsaved: string | undefined;
+}
+
+/** A cluster without the feature, and a plan that erases nothing, cost no call. */
+export async function withClaimBackups(plan: Plan, input: PlanInput, tools: Tools, signal: AbortSignal): Promise<Plan> {
+  const wipes = plan.steps.filter(isWipe);
+  if (tools.volumeBackups === undefined || wipes.length === 0) return plan;
+
+  const listing = tools.volumeBackups.list(timeoutSignal(LIST_TIMEOUT_MS, signal));
+  const [claims, backups] = await Promise.all([
+    readFact(async () => listLocalPathClaims(serverOf(tools), { signal }), signal),
+    readFact(() => listing, signal),
+  ]);
+  if (claims.kind === 'unread') {
+    const findings = findingsWithoutApi(wipes, valueOf(backups) ?? [], input);
+    const steps = plan.steps.map((step) => (isWipe(step) ? withArguments(step, { claimBackup: 'not-all' }) : step));
+
+    return { ...plan, steps, findings: [...plan.findings, ...findings] };
+  }
+
+  const losses = wipes.map((step) => lossOf(step, plan, claims.value, input)).filter((loss) => loss.claims.length > 0);
+  const refusals = await passwordRefusals(wipes, listing, input, { ...tools, signal });
+  const findings = await Promise.all(losses.map((loss) => findingOf(loss, backups, input, { ...tools, signal })));
+  const saved = losses.filter((loss) => loss.whyUnsaved === undefined && coveredClaims(loss, input).length > 0);
+  const steps = withSaves(plan.steps, saved, input).map((step) => withLossMarks(step, losses, input));
+
+  return { ...plan, steps, findings: [...plan.findings, ...findings, ...refusals], estimateMs: criticalPathMs(steps) };
+}
+
+/** If this computer has no right password, the cluster's Secret may be the last copy. No consent lets a run erase it. */
+async function passwordRefusals(
+  wipes: readonly Step[],
+  listing: Promise<unknown>,
+  input: PlanInput,
+  access: Tools & { readonly signal: AbortSignal },
+): Promise<readonly Finding[]> {
+  const stops = wipes.filter((step) => erasesCluster(step, input)).map(({ id }) => id);
+  const error = await listing.catch((reason: unknown) => reason);
+  const lacksPassword = access.volumeBackups?.hasPassword() === false || error instanceof WrongPasswordError;
+  if (stops.length === 0 || !lacksPassword || (await readLivePassword(access)) === undefined) return [];
+
+  const file = access.volumeBackups?.passwordFile;
+  const refusal = {
+    message: `the cluster may have the last copy of the volume backups' password, since ${file} is missing or wrong`,
+    hint: 'Move a wrong file away. Then run `ichor apply`, which writes it from the cluster.',
+  };
+
+  return [{ ...wouldBeRefused(refusal), stops }];
+}
+
+function withArguments(step: Step, args: Step['args']): Step {
+  return { ...step, args: { ...step.args, ...args } };
+}
+
+function withLossMarks(step: Step, losses: readonly Loss[], input: PlanInput): Step {
+  if (!isWipe(step)) return step;
+
+  const ofNode = losses.filter(({ node }) => node === step.node);
+  const erased = ofNode.find((loss) => loss.step.id === step.id)?.claims.map(({ claim }) => claim) ?? [];
+  const isAllSaved = ofNode.length > 0 && ofNode.every((loss) => isWhollySaved(loss, input));
+
+  return withArguments(step, {
+    claimBackup: isAllSaved ? 'all' : 'not-all',
+    ...(erased.length > 0 && { erasesClaims: erased }),
+  });
+}
+
+function isWhollySaved(loss: Loss, input: PlanInput): boolean {
+  return loss.whyUnsaved === undefined && coveredClaims(loss, input).length === loss.claims.length;
+}
+
+const LIST_TIMEOUT_MS = 15_000;
+
+function readFact<T>(task: () => Promise<T>, signal: AbortSignal): Promise<Fact<T>> {
+  return task().then(
+    (value) => read(value, 'volume-backup'),
+    (reason: unknown) => {
+      signal.throwIfAborted();
+      return unread<T>(messageOf(reason));
+    },
+  );
+}
+
+/** A node that leaves for good, or whose cluster ends, loses all its PVCs with its first wipe. Nothing mounts a folder that stays on a disk. */
+function lossOf(step: Step, { steps }: Plan, all: readonly LocalPathClaim[], input: PlanInput): Loss {
+  const { node = '' } = step;
+  const { observation } = input;
+  const own = steps.filter((other) => other.node === node);
+  const losesAll = own.some((other) => traitsOf(other).deletesNode !== undefined || erasesCluster(other, input));
+
+  const isLost = losesAll ? () => step === own.find(isWipe) : wipedPathMatcher(step, nodeIn(observation, node)?.facts);
+  const claims = all.filter(({ host, path }) => host === nodeObjectName(node, observation) && isLost(path));
+
+  return { step, node, claims, whyUnsaved: whyNoSave(node, claims, input) };
+}
+
+function whyNoSave(node: string, claims: readonly LocalPathClaim[], input: PlanInput): string | undefined {
+  const { observation, confirmed } = input;
+  const seen = nodeIn(observation, node);
+  if (confirmed?.has(skipSaveToken(node)) === true) return 'you have skipped it';
+  if (seen?.reached.kind !== 'secure') return `${node} is down`;
+  if (registeredNode(node, observation)?.ready !== true) return `${node} is not Ready`;
+
+  const dead = (valueOf(seen.facts.volumes) ?? []).find(
+    ({ id }) => claims.some(({ path }) => isBelowMountOf(id)(path)) && !isWorkingVolume(id, seen.facts),
+  );
+  return dead && `the volume ${dead.id} does not work`;
+}
+
+function coveredClaims({ node, claims }: Loss, { cluster }: PlanInput): Texts {
+  return claims.filter((claim) => coverageOf(cluster, node, claim) === 'covered').map(({ claim }) => claim);
+}
+
+async function findingOf(
+  loss: Loss,
+  backups: Fact<readonly VolumeBackup[]>,
+  input: PlanInput,
+  access: Tools & { readonly signal: AbortSignal },
+): Promise<Finding> {
+  const { node, claims, whyUnsaved } = loss;
+  const covered = coveredClaims(loss, input);
+  const open = nodeIn(input.observation, node)?.reached.kind === 'secure' ? await openNode(node, access) : undefined;
+
+  const ages = claims.map(async ({ claim, path }) => {
+    const folder = open && (await readClaimFolder(open.session, path, open.options).catch(() => undefined));
+    const age = backups.kind === 'read' ? backupAge(backups.value, claim, folder, input.now) : 'unknown';
+    return `${claim} (${age}${covered.includes(claim) ? '' : ', and volume-backup leaves it out'})`;
+  });
+  const message = `${node}: the last backups of the erased PVCs: ${(await Promise.all(ages)).join('; ')}`;
+
+  const hints = [
+    backups.kind === 'unread' && `The backups cannot be listed: ${backups.why}.`,
+    whyUnsaved !== undefined && covered.length > 0 && `No new backup is taken, since ${whyUnsaved}.`,
+    whyUnsaved === undefined && covered.length > 0 && 'The run takes a new one after their pods have stopped.',
+  ].filter((hint) => hint !== false);
+  const isSafe = backups.kind === 'read' && isWhollySaved(loss, input);
+
+  return {
+    ...byRule(isSafe ? 'volumes-backed-up' : 'volumes-not-backed-up'),
+    message,
+    ...(hints.length > 0 && { hint: hints.join(' ') }),
+    node,
+  };
+}
+
+/** The backups of a folder that has begun afresh are its predecessor's, and hold none of its files. */
+function backupAge(
+  backups: readonly VolumeBackup[],
+  claim: string,
+  folder: ClaimFolder | undefined,
+  now: number,
+): string {
+  const backup =
+    folder?.kind === 'files'
+      ? presentBackup(backups, claim, parseHistoryMark(folder.mark))
+      : historiesOf(backups, claim).find(({ isReplaced }) => !isReplaced)?.newest;
+
+  return backup === undefined ? 'none' : `${ageText(now - backup.takenAt)} old`;
+}
+
+/** Without Kubernetes, the backups themselves say which PVCs a node had. */
+function findingsWithoutApi(
+  wipes: readonly Step[],
+  backups: readonly VolumeBackup[],
+  { cluster, observation, now }: PlanInput,
+): readonly Finding[] {
+  return wipes.flatMap((step) => {
+    const { node = '' } = step;
+    const { folder } = backedUpNode(cluster, node) ?? {};
+    if (folder === undefined || !wipedPathMatcher(step, nodeIn(observation, node)?.facts)(folder)) return [];
+
+    const claims = new Set(backups.filter((backup) => backup.node === node).map(({ claim }) => claim));
+    const ages = [...claims].map((claim) => `${claim} (${backupAge(backups, claim, undefined, now)})`);
+
+    return {
+      ...byRule('volumes-not-backed-up'),
+      message: `${node}: the last backups of its PVCs: ${ages.join('; ') || 'none were found'}`,
+      hint: 'No new backup is taken, since the Kubernetes API is unreachable.',
+      node,
+    };
+  });
+}
+
+function withSaves(steps: readonly Step[], losses: readonly Loss[], input: PlanInput): readonly Step[] {
+  if (losses.length === 0) return steps;
+  if (steps.some((step) => endsKubernetes(step, input))) return withSaveFirst(steps, losses, input);
+
+  return steps.map((step) => {
+    const loss = losses.find((one) => one.step === step);
+    return loss === undefined ? step : withArguments(step, { savesClaims: coveredClaims(loss, input) });
+  });
+}
+
+function endsKubernetes(step: Step, input: PlanInput): boolean {
+  return (isWipe(step) && traitsOf(step).sharesOutage === true) || erasesCluster(step, input);
+}
+
+/** True if the cluster's objects are gone after the step. A restore of etcd, which shares its outage, brings them back. */
+function erasesCluster(step: Step, { observation }: PlanInput): boolean {
+  const { node = '' } = step;
+  const { givesUpQuorum, sharesOutage } = traitsOf(step);
+  if (!isWipe(step)) return false;
+  if (sharesOutage === true) return givesUpQuorum === true;
+
+  return wipedPathMatcher(step, nodeIn(observation, node)?.facts)('/var/lib/etcd') && isOnlyVoter(node, observation);
+}
+
+/** The step follows the other precautions, so that the etcd backup has no cordon, and no pod is stopped if one of them fails. */
+function withSaveFirst(steps: readonly Step[], losses: readonly Loss[], input: PlanInput): readonly Step[] {
+  const firstWipe = steps.findIndex(isWipe);
+  const precautions = steps.slice(0, firstWipe).filter((step) => traitsOf(step).isPrecaution === true);
+  const save = saveVolumes.make(draftOf(input), {
+    args: { claims: losses.flatMap((loss) => coveredClaims(loss, input).map((claim) => `${loss.node} ${claim}`)) },
+    because: 'the files of PVCs are erased',
+    waitsFor: precautions.map(({ id }) => id),
+    waitingFor: 'the backup of the PVCs',
+    estimateMs: 30_000,
+  });
+
+  const position = steps.findLastIndex((step) => precautions.includes(step)) + 1;
+  const later = steps
+    .slice(position)
+    .map((step) => (onlyWaits(step) ? step : { ...step, waitsFor: [save.id, ...step.waitsFor] }));
+
+  return [...steps.slice(0, position), save, ...later];
+}

@@ -1,0 +1,146 @@
+/** Runs a task of the feature `volume-backup` on a node, in a pod made from that node's CronJob, and waits for its end. */
+import { IchorError, messageOf } from '../../../base/errors.ts';
+import type { Fields } from '../../../base/record.ts';
+import { monotonic, sleep } from '../../../base/system.ts';
+import { visibleText } from '../../../base/visible-text.ts';
+import { volumeTaskCommand, type VolumeTasks } from '../../../catalog/features/volume-backup-script.ts';
+import { backupJobName, VOLUME_BACKUP_PLACES, WAITS } from '../../../catalog/features/volume-backup.ts';
+import { placedPod } from '../../../kubernetes/drain/pods.ts';
+import { map, objects, text } from '../../../kubernetes/objects.ts';
+import { podStateOf } from '../../../kubernetes/pod-state.ts';
+import type { LiveObject, ObjectServer } from '../../../kubernetes/port.ts';
+import type { StepContext } from './step-context.ts';
+
+const { namespace } = VOLUME_BACKUP_PLACES;
+const PODS = { apiVersion: 'v1', plural: 'pods', namespace } as const;
+const POLL_MS = 1_000;
+/** How long a pod may stay pending, an earlier one take to end, or the API be away. A running task has no limit, since volumes have none. */
+const PATIENCE_MS = 5 * 60_000;
+
+export type TaskTools = Pick<StepContext, 'kubernetes' | 'clock' | 'signal'>;
+
+export interface VolumeTask<Task extends keyof VolumeTasks> {
+  /** The node's name in the cluster file. */
+  readonly node: string;
+  readonly task: Task;
+  readonly items?: readonly VolumeTasks[Task][];
+}
+
+/** Resolves with the reason if the task has failed. A task of an earlier run on that node is ended first. */
+export async function runVolumeTask<Task extends keyof VolumeTasks>(
+  { node, task, items }: VolumeTask<Task>,
+  tools: TaskTools,
+): Promise<string | undefined> {
+  const { signal } = tools;
+  const name = `ichor-${backupJobName(node)}`;
+  const template = await readJobTemplate(serverOf(tools), node, signal);
+  if (template === undefined) return `${node} has no CronJob of volume-backup yet, which \`ichor apply\` installs`;
+
+  const stuck = await endVolumeTask(node, tools);
+  if (stuck !== undefined) return stuck;
+
+  const spec = taskPodSpec(template, volumeTaskCommand(task, items));
+  const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { name, namespace }, spec };
+  await serverOf(tools).apply({ ...PODS, name }, pod, { manager: 'ichor', force: true }, { signal });
+
+  const why = await awaitPod(name, tools, (live) => {
+    const state = live === undefined ? ({ kind: 'failed', why: 'its pod was deleted' } as const) : podStateOf(live);
+    if (state.kind === 'succeeded') return { result: undefined };
+    if (state.kind === 'failed') return { result: state.why ?? 'its pod has failed without a message' };
+
+    return state.kind === 'running' ? {} : { stall: `its pod does not start (${state.why ?? 'Pending'})` };
+  });
+  await removePod(name, tools);
+
+  return why && visibleText(why.split('\n').join('; '));
+}
+
+/** Ends the node's task, if one runs. Resolves with a reason if it is still there. */
+async function endVolumeTask(node: string, tools: TaskTools): Promise<string | undefined> {
+  const name = `ichor-${backupJobName(node)}`;
+  await removePod(name, tools);
+
+  return awaitPod(name, tools, (live) =>
+    live === undefined
+      ? { result: undefined }
+      : { stall: `the pod ${namespace}/${name} of an earlier run does not end` },
+  );
+}
+
+/** The pod that the node's CronJob runs. Undefined if the feature is not installed there. */
+export async function readJobTemplate(
+  server: ObjectServer,
+  node: string,
+  signal: AbortSignal,
+): Promise<Fields | undefined> {
+  const address = { apiVersion: 'batch/v1', plural: 'cronjobs', namespace, name: backupJobName(node) };
+  const job = await server.get(address, { signal });
+
+  return job && map(map(map(map(map(job, 'spec'), 'jobTemplate'), 'spec'), 'template'), 'spec');
+}
+
+function taskPodSpec(template: Fields, command: readonly string[]): Fields {
+  const [container = {}] = objects(template['containers']);
+  const own = Object.entries(WAITS.attended).map(([name, value]) => ({ name, value }));
+  const kept = objects(container['env']).filter((variable) => !own.some(({ name }) => name === variable['name']));
+
+  return { ...template, containers: [{ ...container, command, env: [...kept, ...own] }] };
+}
+
+/** `result` ends the wait. `stall` ends it only if it lasts. */
+type Verdict = { readonly result: string | undefined } | { readonly stall?: string };
+
+async function awaitPod(
+  name: string,
+  tools: TaskTools,
+  judge: (pod: LiveObject | undefined) => Verdict,
+): Promise<string | undefined> {
+  const { clock, signal } = tools;
+
+  for (let progressAt = monotonic(clock); ; await sleep(clock, POLL_MS, signal)) {
+    const verdict = await readPod(name, tools).then(judge, (reason: unknown): Verdict => {
+      signal.throwIfAborted();
+      return { stall: messageOf(reason) };
+    });
+
+    if ('result' in verdict) return verdict.result;
+    if (verdict.stall === undefined) progressAt = monotonic(clock);
+    else if (monotonic(clock) - progressAt >= PATIENCE_MS) return verdict.stall;
+  }
+}
+
+/** A pod on a node that has died stays Running until Kubernetes evicts it, which these pods tolerate. */
+async function readPod(name: string, tools: TaskTools): Promise<LiveObject | undefined> {
+  const pod = await serverOf(tools).get({ ...PODS, name }, { signal: tools.signal });
+  const placed = pod && placedPod(pod);
+  if (placed?.phase === 'Running' && !placed.isReady && placed.endsBy === undefined)
+    throw new IchorError('unreachable', `${placed.node} no longer reports its pod as running`);
+
+  return pod;
+}
+
+async function removePod(name: string, tools: TaskTools): Promise<void> {
+  const { signal } = tools;
+  const pod = await serverOf(tools).get({ ...PODS, name }, { signal });
+
+  if (pod !== undefined) await serverOf(tools).remove({ ...PODS, name }, pod.metadata.uid, { signal });
+}
+
+export function serverOf({ kubernetes }: Pick<StepContext, 'kubernetes'>): ObjectServer {
+  const server = kubernetes?.()?.objects;
+  if (server === undefined) throw new IchorError('unreachable', 'the Kubernetes API is unreachable');
+
+  return server;
+}
+
+/** The password that the cluster's jobs use. */
+export async function readLivePassword(
+  context: Pick<StepContext, 'kubernetes' | 'signal'>,
+): Promise<string | undefined> {
+  const { namespace, secret: name, secretKey } = VOLUME_BACKUP_PLACES;
+  const address = { apiVersion: 'v1', plural: 'secrets', namespace, name };
+  const secret = await serverOf(context).get(address, { signal: context.signal });
+  const encoded = secret && text(map(secret, 'data'), secretKey);
+
+  return encoded && Buffer.from(encoded, 'base64').toString();
+}
