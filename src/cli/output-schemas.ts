@@ -88,6 +88,16 @@ const madeConfig = z.looseObject({
   context: text.optional(),
   change: text.optional(),
 });
+const volumeBackup = z.looseObject({
+  id: z.string(),
+  claim: z.string(),
+  history: z.string(),
+  takenAt: z.number(),
+  node: z.string(),
+  occasion: z.enum(['scheduled', 'before-wipe', 'before-restore']),
+  isIncomplete: z.boolean().optional(),
+  sizeBytes: z.number(),
+});
 const listedBackup = z.looseObject({
   name: text,
   location: text,
@@ -221,7 +231,10 @@ export const OUTPUTS = {
   recover: z.union([z.looseObject({ plan, source: text }), event]),
   restore: z.union([z.looseObject({ plan, source: text }), z.looseObject({ backup: backupSummary, rehearsal }), event]),
   'backup create': z.looseObject({ location: text, sizeBytes: count, recipients: texts, manifest: z.looseObject({}) }),
-  'backup list': z.looseObject({ backups: z.array(listedBackup) }),
+  'backup list': z.looseObject({
+    backups: z.array(listedBackup),
+    volumes: z.array(volumeBackup).optional(),
+  }),
   'backup verify': backupSummary,
   'backup prune': z.looseObject({ backups: z.array(listedBackup.extend({ keptAs: texts })), isDryRun: flag }),
   rehearse: z.union([event, z.looseObject({ kind: z.literal('status'), observation, conditions: z.array(condition) })]),

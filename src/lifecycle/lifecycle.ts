@@ -2,6 +2,7 @@
 import { setMaxListeners } from 'node:events';
 import { AddonInstaller } from '../addons/installer.ts';
 import { readingRepositoryOnce, type AddonSources } from '../addons/sources.ts';
+import type { VolumeBackups } from '../backup/volumes/port.ts';
 import { BusyError, IchorError, messageOf } from '../base/errors.ts';
 import { writeInventory } from '../kubernetes/addons/inventory.ts';
 import { readKeptSecrets } from '../kubernetes/kept-secrets.ts';
@@ -29,6 +30,7 @@ import { powerObservationPass } from '../observe/observer/power-pass.ts';
 import { removedObjectsPass } from '../observe/observer/removed-objects.ts';
 import { separateEtcdsPass } from '../observe/observer/separate-etcds.ts';
 import { suspendedBudgetsPass } from '../observe/observer/suspended-budgets.ts';
+import { volumeBackupPass } from '../observe/observer/volume-backup.ts';
 import type { PowerLookup } from '../providers/power/machines.ts';
 import type { Cluster } from '../spec/model.ts';
 import type { Journal } from '../store/journal.ts';
@@ -84,6 +86,7 @@ export interface LifecycleDeps extends StatusDeps, Pick<VariableDeps, 'variables
   /** Keeps copies of the etcd database. */
   readonly snapshots: SnapshotStore;
   readonly listBackups?: RunDeps['listBackups'];
+  readonly volumeBackups?: VolumeBackups | undefined;
   /** Writes Secrets that must outlive the cluster, and resolves with the file. */
   readonly writeKept: (secrets: readonly Manifest[]) => Promise<string>;
   readonly rotation?: NonNullable<StepTools['rotation']>;
@@ -273,6 +276,7 @@ function openObserver(
       versionOwnersPass(),
       balancerPass(deps),
     ),
+    volumeBackupPass(deps.cluster, deps.volumeBackups && (() => deps.volumeBackups?.hasPassword() === true)),
     formerSettingsPass(deps.prunes === true, deps.notes),
     cniInGitPass(cniInGit),
   ]);
@@ -352,6 +356,7 @@ function runDepsOf(deps: LifecycleDeps, observer: LiveObserver, emit: Emit, cons
       ...(gates === undefined ? {} : { gates }),
       gateCommands: deps.gateCommands ?? [],
       snapshots: deps.snapshots,
+      volumeBackups: deps.volumeBackups,
       saveKept: async (signal) =>
         deps.writeKept(await readKeptFrom(observer.kubernetes.session(), deps.cluster, signal)),
       ...(deps.secretsMade === undefined ? {} : { secretsMade: deps.secretsMade }),

@@ -32,6 +32,7 @@ import { rotate, ROTATION_STEPS } from './rotation/index.ts';
 import { TALOS_UPGRADE_STEPS } from './talos-upgrade/index.ts';
 import { destroy, destroyAll, remove, reset, TEARDOWN_STEPS } from './teardown/index.ts';
 import { VMS_STEPS } from './vms/index.ts';
+import { restoreVolumes, VOLUME_BACKUP_STEPS } from './volume-backup/index.ts';
 import { VOLUMES_STEPS, wipe } from './volumes/index.ts';
 
 /** The step kinds of each folder. `apply` and `rebuild` use only other folders' kinds. */
@@ -50,6 +51,7 @@ export const SUBJECTS: Readonly<Record<string, readonly StepDefinition[]>> = {
   power: POWER_STEPS,
   teardown: TEARDOWN_STEPS,
   restore: RESTORE_STEPS,
+  'volume-backup': VOLUME_BACKUP_STEPS,
   rotation: ROTATION_STEPS,
   etcd: ETCD_STEPS,
   drills: DRILLS_STEPS,
@@ -78,6 +80,7 @@ export const operations = {
   destroyAll,
   recover,
   restore,
+  restoreVolumes,
   drillNode,
   drillVip,
   defrag,

@@ -12,6 +12,7 @@ export const CONSENTS: Readonly<Record<string, readonly [allows: string, shortFo
   ],
   'erase:NODE/VOLUME': ['Erasing and recreating that volume, such as `u-data` or `EPHEMERAL`.', 'NODE/VOLUME'],
   'erase:NODE/etcd': ['Wiping what may be the last copy of etcd.', 'NODE/etcd'],
+  'erase:pvc/NAMESPACE/NAME': ['Replacing the files of that PVC by a backup. They are backed up first.'],
   'erase:kept-secrets': ['Wiping the last control plane although the Secrets under `keep` could not be saved.', 'keep'],
   'destroy:CLUSTER': [
     'Destroying the whole cluster with `ichor destroy` or `ichor rebuild`: etcd loses its quorum and its data.',
@@ -96,6 +97,7 @@ export const CONSENTS: Readonly<Record<string, readonly [allows: string, shortFo
     'Restoring a backup over a running cluster. Everything that Kubernetes has stored since the backup is lost.',
   ],
   'skip:backup/NODE': ['A wipe or restore although the etcd database of that node could not be saved.', 'unsaved/NODE'],
+  'skip:volume-backup/NODE': ['Erasing or replacing the files of PVCs on that node without a new backup of them.'],
   'adopt:NODE': [
     'Taking over a Proxmox VM that Ichor has not created. Ichor then changes it to match the cluster file.',
   ],

@@ -102,7 +102,7 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   'backup prune': [['ichor backup prune --dry-run', 'Show what retention would delete']],
   restore: [
     ['ichor restore home.tar.age --rehearse', 'Test the backup without touching the cluster'],
-    ['ichor restore home.tar.age --dry-run', 'Show what a restore would erase'],
+    ['ichor restore --volumes default/notes', 'Bring back the files of one PVC'],
   ],
   recover: [['ichor recover --snapshot etcd.snapshot --dry-run', 'Show what a recovery would erase']],
   'power status': [['ichor power status', 'Show the power state of all machines']],

@@ -51,6 +51,7 @@ export const OPERATIONS: Readonly<Record<string, readonly [parameters: string, c
   destroy: ['{ node, off?, wipeDisk? }', 'destroy'],
   destroyAll: ['{ off?, wipeDisk? }', 'destroy'],
   recover: ['{ snapshot: cluster.snapshot(path) }', 'recover'],
+  restoreVolumes: ['{ volumes, time?, histories? }', 'restore --volumes'],
   restore: ['{ snapshot: cluster.snapshot(path) }', 'restore'],
   drillNode: ['{ node }', 'drill node'],
   drillVip: ['', 'drill vip'],

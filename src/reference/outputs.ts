@@ -26,7 +26,7 @@ const OUTPUT_SUMMARIES: Readonly<Record<string, string>> = {
   recover: RUN,
   restore: `${RUN} With \`--rehearse\`, what the backup holds and what was proven.`,
   'backup create': 'The location and the manifest of the new backup.',
-  'backup list': 'The backups, newest first.',
+  'backup list': 'The backups, newest first. Those of PVCs are under `volumes`.',
   'backup verify': 'The contents of the backup.',
   'backup prune': 'The backups, each with the retention rules that keep it.',
   rehearse: 'The events of the run, one per line, and then the status.',

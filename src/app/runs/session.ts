@@ -23,6 +23,7 @@ import type { SnapshotStore } from '../../store/snapshots.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
 import { listKnownBackups } from '../backups/last-place.ts';
 import { withSimulatedKept, writeKeptSecrets } from '../backups/kept-secrets.ts';
+import { openVolumeBackups } from '../backups/volume-backups.ts';
 import { newestBundleCopy } from '../credentials/bundle-copies.ts';
 import type { PreparedRotation } from '../credentials/rotation.ts';
 import { backupRecipients } from '../credentials/secrets.ts';
@@ -135,6 +136,7 @@ export async function openLifecycle(host: Host, request: SessionRequest): Promis
     writeKept: (secrets) => writeKeptSecrets(host, { cluster, simulated: environment.simulated }, secrets),
     snapshots: openSnapshots(host, request, bundle),
     listBackups: (signal) => listKnownBackups({ ...host, signal }, cluster, environment),
+    volumeBackups: openVolumeBackups(host, cluster, environment),
     locks: environment.store.locks,
     owner: { pid: process.pid, host: hostname(), since: wallClock.now(), command: request.command },
     confirmed: request.confirmed ?? [],

@@ -3,16 +3,25 @@ import { findMissingKeyInBackup } from '../../app/backups/backup-keys.ts';
 import { listBackups, localFolder, openPlace, defaultBackupLocation } from '../../app/backups/backup-places.ts';
 import { pruneBackups } from '../../app/backups/prune-backups.ts';
 import { takeBackup } from '../../app/backups/take-backup.ts';
+import { openVolumeBackups } from '../../app/backups/volume-backups.ts';
 import { requireIntactDatabase } from '../../backup/database-file.ts';
 import { missingKeyText } from '../../backup/missing-key.ts';
 import { backupsIn } from '../../backup/names.ts';
 import { IchorError } from '../../base/errors.ts';
+import { optional } from '../../base/record.ts';
 import { requireCluster } from '../cluster-file.ts';
 import { clusterIfThere, openBackup } from '../cluster/open-backup.ts';
 import type { IchorContext } from '../context.ts';
 import type { FileFlags, OutputFlags } from '../flags.ts';
 import { print, printJson, say } from '../output.ts';
-import { renderBackups, renderPruned, renderSummary, renderSavedBackup, summaryOf } from '../terminal/backups.ts';
+import {
+  renderBackups,
+  renderPruned,
+  renderSavedBackup,
+  renderSummary,
+  renderVolumeBackups,
+  summaryOf,
+} from '../terminal/backups.ts';
 import { openEnvironment } from '../world.ts';
 import type { CreateFlags, ListFlags, PruneFlags } from './backup.ts';
 
@@ -40,12 +49,18 @@ export async function runList(this: IchorContext, flags: ListFlags): Promise<voi
     const cluster = await clusterIfThere(this, flags.file);
     return backupsIn(await openPlace(this, named, cluster), cluster?.name);
   };
-  const backups = await (flags.from === undefined
-    ? listBackups(this, await requireCluster(this, flags.file), environment)
-    : from(flags.from));
-  if (flags.output === 'json') printJson(this, { backups });
-  else if (backups.length === 0) say(this, 'There is no backup. `ichor backup` takes one.');
-  else print(this, renderBackups(backups, environment.clock.now()));
+  const cluster = flags.from === undefined ? await requireCluster(this, flags.file) : undefined;
+  const backups = await (cluster === undefined ? from(flags.from ?? '') : listBackups(this, cluster, environment));
+  const now = environment.clock.now();
+  const store = cluster && openVolumeBackups(this, cluster, environment);
+
+  if (flags.output === 'json')
+    return printJson(this, { backups, ...optional('volumes', await store?.list(this.signal)) });
+
+  // The backups of etcd come first, so that they are shown even if those of the PVCs cannot be read.
+  if (backups.length > 0) print(this, renderBackups(backups, now));
+  else say(this, `There is no backup${store === undefined ? '' : ' of etcd'}. \`ichor backup\` takes one.`);
+  if (store !== undefined) print(this, `\n${renderVolumeBackups(await store.list(this.signal), now)}`);
 }
 
 export async function runVerify(this: IchorContext, flags: FileFlags & OutputFlags, location: string): Promise<void> {

@@ -10,7 +10,13 @@ export type BackupFlags = FileFlags & OutputFlags & WorldFlags;
 export type CreateFlags = BackupFlags & { readonly to?: string; readonly plaintext: boolean };
 export type ListFlags = FileFlags & OutputFlags & Pick<WorldFlags, 'world'> & { readonly from?: string };
 export type PruneFlags = ListFlags & { readonly dryRun: boolean };
-export type RestoreFlags = OperationFlags & { readonly rehearse: boolean; readonly submit: boolean };
+export type RestoreFlags = OperationFlags & {
+  readonly rehearse: boolean;
+  readonly submit: boolean;
+  readonly volumes?: readonly string[];
+  readonly time?: string;
+  readonly history?: readonly string[];
+};
 
 const place = {
   kind: 'parsed',
@@ -51,6 +57,7 @@ const list = buildCommand<ListFlags, [], IchorContext>({
   docs: docsOf(
     'List the backups of the cluster, newest first',
     "It lists Ichor's backups, those of talos-backup, and the copies that this computer has saved before upgrades and restores. With --from it needs no cluster file.",
+    'With the feature volume-backup, it also lists the backups of each PVC.',
   ),
 });
 
@@ -81,11 +88,35 @@ export const backupRoutes = buildRouteMap({
   docs: docsOf(BRIEFS.backup),
 });
 
-export const restoreCommand = buildCommand<RestoreFlags, [string], IchorContext>({
+export const restoreCommand = buildCommand<RestoreFlags, [string?], IchorContext>({
   loader: async () => (await import('./restore.run.ts')).runRestore,
   parameters: {
     flags: {
       ...operationFlags,
+      volumes: {
+        kind: 'parsed',
+        parse: String,
+        brief: 'Restore the files of these PVCs instead of etcd: NAMESPACE/NAME, a namespace, or all',
+        optional: true,
+        variadic: ',',
+        placeholder: 'PVC',
+      },
+      time: {
+        kind: 'parsed',
+        parse: String,
+        brief:
+          'With --volumes: take the newest backup up to this time in UTC, such as 2027-01-03 or "2027-01-03 14:00"',
+        optional: true,
+        placeholder: 'TIME',
+      },
+      history: {
+        kind: 'parsed',
+        parse: String,
+        brief: 'With --volumes: the history to take, for a PVC that has several; `ichor backup list` shows them',
+        optional: true,
+        variadic: ',',
+        placeholder: 'ID',
+      },
       rehearse: {
         kind: 'boolean',
         brief: 'Only test the backup, on this computer: start an etcd from it, count its objects, decrypt a Secret',
@@ -98,12 +129,13 @@ export const restoreCommand = buildCommand<RestoreFlags, [string], IchorContext>
       },
     },
     aliases: { ...aliases, y: 'yes' },
-    positional,
+    positional: { kind: 'tuple', parameters: [{ ...positional.parameters[0], optional: true }] },
   },
   docs: docsOf(
     BRIEFS.restore,
     'Before anything is wiped, the backup is verified and checked against the versions and keys of the control planes, and the current etcd data is saved.',
     'Afterwards every node that stayed up is rebooted. Restoring over a running cluster needs `--confirm overwrite:etcd`.',
     'If the cluster file or its secrets bundle is missing, the files of the backup are unpacked first, even with --dry-run.',
+    'With --volumes it takes no BACKUP, and leaves etcd alone. It fetches the files that the feature volume-backup has saved, stops what uses the PVCs, backs up their present files, and swaps them.',
   ),
 });

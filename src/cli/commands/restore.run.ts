@@ -7,19 +7,30 @@ import { rehearseRestore } from '../../app/backups/rehearse-restore.ts';
 import { hasBundle } from '../../app/credentials/secrets.ts';
 import type { Archive } from '../../backup/archive.ts';
 import { requireIntactDatabase, type StoredDatabase } from '../../backup/database-file.ts';
+import { parseBackupTime } from '../../backup/names.ts';
 import { IchorError } from '../../base/errors.ts';
 import { restore } from '../../lifecycle/restore/index.ts';
 import { createPrivateFile } from '../../secrets/private-file.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { requireCluster } from '../cluster-file.ts';
 import { clusterIfThere, openBackup } from '../cluster/open-backup.ts';
-import { runOperation } from '../cluster/run-operation.ts';
+import { operations, runOperation } from '../cluster/run-operation.ts';
 import type { IchorContext } from '../context.ts';
 import { print, printJson, say } from '../output.ts';
 import { renderRehearsal, summaryOf } from '../terminal/backups.ts';
 import type { RestoreFlags } from './backup.ts';
 
-export async function runRestore(this: IchorContext, flags: RestoreFlags, location: string): Promise<void> {
+export async function runRestore(this: IchorContext, flags: RestoreFlags, location?: string): Promise<void> {
+  if (flags.volumes !== undefined) return runVolumeRestore(this, flags, location);
+  if (location === undefined || flags.time !== undefined || flags.history !== undefined)
+    throw new IchorError(
+      'invalid-input',
+      location === undefined ? 'say what to restore' : '--time and --history need --volumes',
+      {
+        hint: '`ichor restore BACKUP` restores etcd, and `ichor restore --volumes NAMESPACE/NAME` the files of a PVC. `ichor backup list` shows the backups.',
+      },
+    );
+
   const present = await clusterIfThere(this, flags.file);
   const snapshot = await openBackup(this, location, present, flags.rehearse);
   const inspection = await requireIntactDatabase(snapshot);
@@ -38,6 +49,18 @@ export async function runRestore(this: IchorContext, flags: RestoreFlags, locati
     request: { submit: flags.submit },
     noteKey: 'source',
   });
+}
+
+function runVolumeRestore(context: IchorContext, flags: RestoreFlags, location: string | undefined): Promise<void> {
+  if (location !== undefined || flags.rehearse)
+    throw new IchorError('invalid-input', `--volumes takes ${flags.rehearse ? 'no --rehearse' : 'no file of etcd'}`, {
+      hint: 'Separate several PVCs by commas. --time and --history choose the backup, and --dry-run shows the plan.',
+    });
+
+  const time = flags.time === undefined ? undefined : parseBackupTime(flags.time);
+  const selection = { volumes: flags.volumes ?? [], time, histories: flags.history };
+
+  return runOperation(context, flags, operations.restoreVolumes(selection));
 }
 
 /** Unpacks the backup's files, and returns the cluster file's path. */

@@ -1,7 +1,9 @@
 import { once } from 'node:events';
+import { mkdirSync, renameSync, writeFileSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
-import { resolve } from 'node:path';
+import { dirname, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
+import { simulatedSnapshotsFile } from '../../app/backups/simulated-volume-backups.ts';
 import { IchorError, messageOf } from '../../base/errors.ts';
 import { BEHAVIOURS } from '../../sim/behaviours.ts';
 import { generateBundle } from '../../secrets/bundle.ts';
@@ -83,6 +85,7 @@ export async function runSim(this: IchorContext, flags: SimFlags, argument?: str
   try {
     // Remove any state that a killed simulation left behind.
     await rm(simulatedState(worldFile), { recursive: true, force: true });
+    publishSnapshots(simulator.simulation, simulatedSnapshotsFile(worldFile));
     announce(this, flags, { file, machines: simulator.simulation.inspect(), proxmox });
     if (flags.control) listen(this, simulator.simulation);
     if (!this.signal.aborted) await once(this.signal, 'abort');
@@ -91,6 +94,21 @@ export async function runSim(this: IchorContext, flags: SimFlags, argument?: str
     await rm(worldFile, { force: true });
     await rm(simulatedState(worldFile), { recursive: true, force: true });
   }
+}
+
+/** The simulated store has no socket, so commands read the list of its snapshots from a file. */
+function publishSnapshots(simulation: Simulation, file: string): void {
+  let published: unknown;
+
+  simulation.onChange(() => {
+    const { volumeSnapshots } = simulation.world();
+    if (volumeSnapshots === published) return;
+
+    published = volumeSnapshots;
+    mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
+    writeFileSync(`${file}.new`, JSON.stringify(volumeSnapshots));
+    renameSync(`${file}.new`, file);
+  });
 }
 
 function infrastructureOf(

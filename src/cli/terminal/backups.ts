@@ -3,6 +3,7 @@ import type { PrunedBackup } from '../../app/backups/prune-backups.ts';
 import type { Rehearsal } from '../../app/backups/rehearse-restore.ts';
 import type { WholeDatabase } from '../../backup/database-file.ts';
 import { ageText, timeText, type ListedBackup } from '../../backup/names.ts';
+import type { VolumeBackup } from '../../backup/volumes/port.ts';
 import type { TakenBackup } from '../../backup/write-backup.ts';
 import { decimalSize } from '../../base/byte-size.ts';
 import { counted } from '../../base/plural.ts';
@@ -110,3 +111,26 @@ function versionsText({ talos, kubernetes, etcd }: Partial<Pick<Summary, 'talos'
     .flatMap(([product, version]) => (version === undefined ? [] : `${product} ${version}`))
     .join(', ');
 }
+
+/** One row for each backup. A PVC's histories stand apart, the one that began last first. */
+export function renderVolumeBackups(backups: readonly VolumeBackup[], now: number): string {
+  if (backups.length === 0) return 'No PVC has a backup yet.';
+
+  const sorted = backups.toSorted(
+    (one, other) => one.claim.localeCompare(other.claim) || other.since - one.since || other.takenAt - one.takenAt,
+  );
+
+  return renderTable(
+    ['PVC', 'HISTORY', 'TAKEN', 'AGE', 'SIZE', 'NOTE'],
+    sorted.map(({ claim, history, takenAt, sizeBytes, occasion, isIncomplete }) => [
+      claim,
+      history,
+      timeText(takenAt),
+      ageText(now - takenAt),
+      decimalSize(sizeBytes),
+      isIncomplete ? 'incomplete' : OCCASION_NOTES[occasion],
+    ]),
+  );
+}
+
+const OCCASION_NOTES = { scheduled: '', 'before-wipe': 'before a wipe', 'before-restore': 'replaced' } as const;

@@ -89,6 +89,23 @@ export const REBUILD_RULES = {
     'If its data may go, overwrite the disk with zeroes.',
     'in-plan',
   ],
+  'volumes-backed-up': [
+    'notice',
+    'The run erases local-path PVCs, and backs them up once more after their pods have stopped.',
+    '`ichor restore --volumes` brings their files back afterwards.',
+  ],
+  'volumes-not-backed-up': [
+    'warning',
+    'The run erases local-path PVCs of which it takes no new backup.',
+    'Check that the backups that it names are new enough.',
+    'in-plan',
+  ],
+  'volume-restore-leaves-out': [
+    'warning',
+    'A restore of a namespace or of all PVCs leaves one out, because it has no backup of that time or no folder to restore into.',
+    'Follow the hint, and restore that PVC afterwards.',
+    'in-plan',
+  ],
   'volumes-lost': [
     'warning',
     'The run erases, may erase, unmounts or hides the data of persistent volumes or hostPath folders on the node.',

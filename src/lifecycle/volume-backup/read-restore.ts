@@ -1,0 +1,141 @@
+/** Reads what a restore of PVCs needs to know: their backups, their folders, and what uses them. It changes nothing. */
+import type { VolumeBackup } from '../../backup/volumes/port.ts';
+import { IchorError } from '../../base/errors.ts';
+import { map, text } from '../../kubernetes/objects.ts';
+import { claimAddress, listLocalPathClaims, type LocalPathClaim } from '../../kubernetes/volumes/local-path-claims.ts';
+import { readClaimUse, type ClaimUse } from '../../kubernetes/volumes/stopped-workloads.ts';
+import { readClaimFolder, type ClaimFolder } from '../../observe/facts/claim-folder.ts';
+import { registeredNode } from '../../observe/facts/kubernetes-nodes.ts';
+import { backedUpNode, coverageOf } from '../../spec/volume-backup.ts';
+import type { RunDeps } from '../core/runner/operation.ts';
+import { openNode } from '../core/step/change-node.ts';
+import type { PlanInput } from '../core/step/draft.ts';
+import type { StepContext } from '../core/step/step-context.ts';
+import { nodeObjectName } from '../core/step/volume-paths.ts';
+import { serverOf } from '../core/step/volume-task.ts';
+import { SELECTED_NODE } from './steps/bind-claim.ts';
+
+export interface VolumeSelection {
+  /** `NAMESPACE/NAME`, `NAMESPACE` or `all`. */
+  readonly volumes: readonly string[];
+  /** Takes the newest backup up to this time, in milliseconds since the epoch. */
+  readonly time?: number | undefined;
+  /** The ids of the histories to restore from, for the PVCs that have several. */
+  readonly histories?: readonly string[] | undefined;
+}
+
+/** Where a PVC's files would go. */
+export type RestorePlace =
+  | { readonly kind: 'folder'; readonly node: string; readonly folder: ClaimFolder }
+  /** It waits for its first pod. `node` is set if the scheduler has chosen one. */
+  | { readonly kind: 'unbound'; readonly node: string | undefined }
+  | { readonly kind: 'unusable'; readonly why: string; readonly hint: string };
+
+export interface RestoreTarget {
+  readonly claim: string;
+  readonly place: RestorePlace;
+}
+
+export interface VolumeRestoreFacts {
+  readonly backups: readonly VolumeBackup[];
+  readonly targets: readonly RestoreTarget[];
+  readonly use: ClaimUse;
+}
+
+export async function readVolumeRestore(
+  { volumes }: VolumeSelection,
+  { tools }: RunDeps,
+  input: PlanInput,
+  signal: AbortSignal,
+): Promise<VolumeRestoreFacts> {
+  if (tools.volumeBackups === undefined)
+    throw new IchorError('invalid-input', `${input.cluster.file} does not have the feature volume-backup`, {
+      hint: 'Write `features: { volume-backup: { install: true } }`, with the `backup` that made the backups, and run `ichor apply`.',
+    });
+
+  const backups = await tools.volumeBackups.list(signal);
+  const claims = selectClaims(volumes, [...new Set(backups.map(({ claim }) => claim))].toSorted());
+  const bound = await listLocalPathClaims(serverOf(tools), { signal });
+
+  const reads = claims.map(async (claim): Promise<RestoreTarget> => {
+    const own = bound.find((one) => one.claim === claim);
+    const access = { ...tools, signal };
+    return { claim, place: await (own ? readBoundPlace(own, input, access) : readUnboundPlace(claim, input, access)) };
+  });
+  const targets = await Promise.all(reads);
+  const usable = targets.filter(({ place }) => place.kind !== 'unusable').map(({ claim }) => claim);
+
+  return { backups, targets, use: await readClaimUse(serverOf(tools), usable, { signal }) };
+}
+
+/** Throws if an entry matches no PVC that has a backup. */
+function selectClaims(entries: readonly string[], known: readonly string[]): readonly string[] {
+  const matches = (entry: string, claim: string): boolean =>
+    entry === 'all' || entry === claim || claim.startsWith(`${entry.replace(/\/$/, '')}/`);
+
+  const unknown = entries.find((entry) => !known.some((claim) => matches(entry, claim)));
+  if (unknown === undefined) return known.filter((claim) => entries.some((entry) => matches(entry, claim)));
+
+  throw new IchorError('not-found', unknown === 'all' ? 'no PVC has a backup' : `${unknown} has no backup`, {
+    hint:
+      known.length === 0
+        ? 'The first backups are taken in the night after the feature was installed.'
+        : `Write NAMESPACE/NAME, a namespace or \`all\`. These PVCs have backups: ${known.join(', ')}.`,
+  });
+}
+
+type Access = Pick<StepContext, 'kubernetes' | 'reach' | 'signal'>;
+
+async function readBoundPlace(claim: LocalPathClaim, input: PlanInput, access: Access): Promise<RestorePlace> {
+  const { cluster, observation } = input;
+  const node = nodeOfHost(claim.host, input);
+  const open =
+    node !== undefined && registeredNode(node, observation)?.ready ? await openNode(node, access) : undefined;
+
+  if (node === undefined || open === undefined) {
+    const deletion = `kubectl -n ${claim.claim.replace('/', ' delete pvc ')}`;
+    return {
+      kind: 'unusable',
+      why: `its folder is on ${claim.host}, which is ${node === undefined ? 'not in the cluster file' : 'not Ready'}`,
+      hint: `If that node is gone for good, delete the PVC (\`${deletion}\`) and its pods, and create them again, as GitOps does by itself.`,
+    };
+  }
+
+  // An excluded PVC may have backups from before.
+  const { folder } = backedUpNode(cluster, node) ?? {};
+  if (!claim.path.startsWith(`${folder}/`) || coverageOf(cluster, node, claim) === 'elsewhere')
+    return {
+      kind: 'unusable',
+      why: `volume-backup does not cover its folder ${claim.path} on ${node}`,
+      hint: `Give ${node} the features local-path and volume-backup, and leave local-path's \`pathPattern\` as it is.`,
+    };
+
+  return { kind: 'folder', node, folder: await readClaimFolder(open.session, claim.path, open.options) };
+}
+
+async function readUnboundPlace(claim: string, input: PlanInput, access: Access): Promise<RestorePlace> {
+  const { signal } = access;
+  const found = await serverOf(access).get(claimAddress(claim), { signal });
+  if (found === undefined)
+    return {
+      kind: 'unusable',
+      why: 'the cluster has no such PVC',
+      hint: 'A backup has only the files. Create the PVC, or wait until GitOps has.',
+    };
+
+  const spec = map(found, 'spec');
+  const classes = (await access.kubernetes?.()?.storageClasses({ signal })) ?? [];
+  const provisioner = classes.find(({ name }) => name === text(spec, 'storageClassName'))?.provisioner;
+  if (text(spec, 'volumeName') !== undefined || provisioner?.includes('local-path') !== true)
+    return {
+      kind: 'unusable',
+      why: 'it is not a PVC of local-path now',
+      hint: 'Get the files with restic itself, as docs/guide/volume-backup.md shows.',
+    };
+
+  return { kind: 'unbound', node: nodeOfHost(found.metadata.annotations?.[SELECTED_NODE], input) };
+}
+
+function nodeOfHost(host: string | undefined, { cluster, observation }: PlanInput): string | undefined {
+  return cluster.nodes.find(({ name }) => nodeObjectName(name, observation) === host)?.name;
+}

@@ -1,0 +1,84 @@
+/** `ichor restore --volumes`: brings the files of PVCs back from the backups of the feature `volume-backup`. It never touches etcd. */
+import { ERROR_CODES } from '../../base/errors.ts';
+import { monotonic, sleep, withDeadline } from '../../base/system.ts';
+import { listUnreadyWorkloads } from '../../kubernetes/volumes/stopped-workloads.ts';
+import { runSteps } from '../core/engine/engine.ts';
+import { startStopped } from '../core/precautions/start-workloads.ts';
+import type { Ending, Operation, Run } from '../core/runner/operation.ts';
+import { serverOf } from '../core/step/volume-task.ts';
+import { planVolumeRestore } from './plan-restore.ts';
+import { readVolumeRestore, type VolumeRestoreFacts, type VolumeSelection } from './read-restore.ts';
+import { fetchVolumes, saveReplaced, swapVolumes } from './steps/restore-steps.ts';
+
+/** How long putting the workloads back may take after a failure or Ctrl-C. */
+const PUT_BACK_MS = 2 * 60_000;
+const READY_MS = 2 * 60_000;
+const POLL_MS = 1_000;
+
+export function restoreVolumes(selection: VolumeSelection): Operation<VolumeRestoreFacts> {
+  return {
+    command: 'ichor restore',
+    goal: 'restore the files of PVCs',
+    sends: 'none',
+    withoutLease: 'refused',
+    stoppedHint:
+      'Each PVC has either its former files or the restored ones. Run the same command again, or `ichor apply` to start what may still be stopped.',
+    read: (deps, input, signal) => readVolumeRestore(selection, deps, input, signal),
+    plan: (input, facts) => planVolumeRestore(input, selection, facts),
+    async perform(run) {
+      const outcomes = await runSteps(run.engine, run.steps, run.signal);
+      if (outcomes.some(({ kind }) => kind !== 'done')) await putBack(run);
+
+      return outcomes;
+    },
+    end,
+  };
+}
+
+/** Runs the plan's last step alone, also after Ctrl-C. It then clears every node of the restore first. */
+async function putBack({ engine, steps, parts, request }: Run<VolumeRestoreFacts>): Promise<void> {
+  const nodes = fetchVolumes.among(steps).map(({ node }) => node);
+  const last = startStopped.among(steps).map((step) => ({
+    ...step,
+    waitsFor: [],
+    args: { ...step.args, nodes: [...nodes, ...(step.args.nodes ?? [])] },
+  }));
+  const deadline = withDeadline(parts.clock, PUT_BACK_MS);
+
+  try {
+    const outcomes = await runSteps(engine, last, deadline.signal);
+    if (outcomes.some(({ kind }) => kind !== 'done'))
+      request.onNote?.('warning: workloads may still be stopped, and GitOps paused. `ichor apply` puts them back.');
+  } finally {
+    deadline.dispose();
+  }
+}
+
+async function end(run: Run<VolumeRestoreFacts>): Promise<Ending> {
+  const { steps } = run;
+  const claims = swapVolumes.among(steps).flatMap(({ args }) => args.claims);
+  const message = `restored ${claims.join(', ')}`;
+
+  const unready = await awaitWorkloads(run);
+  if (unready.length > 0)
+    return {
+      exit: ERROR_CODES.failed.exit,
+      message: `${message}, but ${unready.join(', ')} did not become ready within ${READY_MS / 60_000} minutes`,
+      hint: 'The restore is complete. `ichor doctor` looks for the cause.',
+    };
+
+  if (saveReplaced.among(steps).length === 0) return { exit: 0, message };
+  return { exit: 0, message, hint: 'The replaced files are a history of their own in `ichor backup list`.' };
+}
+
+/** Resolves with the workloads that are still not ready at the deadline. */
+async function awaitWorkloads({ steps, parts, signal }: Run<VolumeRestoreFacts>): Promise<readonly string[]> {
+  const { clock, tools } = parts;
+  const titles = startStopped.among(steps).flatMap(({ args }) => args.workloads);
+  const deadline = monotonic(clock) + READY_MS;
+
+  for (; ; await sleep(clock, POLL_MS, signal)) {
+    const unready = await listUnreadyWorkloads(serverOf(tools), titles, { signal });
+    if (unready.length === 0 || monotonic(clock) >= deadline) return unready;
+  }
+}
