@@ -7,6 +7,7 @@ import type { Finding } from '../spec/finding.ts';
 import type { Mount, MemoryUsage } from '../talos-api/port-node.ts';
 import type { AddressStatus, RouteStatus } from '../talos-api/resources/network.ts';
 import type { BundleState } from '../observe/facts/bundle-state.ts';
+import type { VolumeBackupEvidence } from './gather/volume-backups.ts';
 import type { Source } from './sources.ts';
 import type { DnsPlacement } from './dns-placement.ts';
 import type { Expiry } from './expiry.ts';
@@ -47,6 +48,8 @@ export interface Evidence {
   readonly versionOwners?: readonly VersionOwner[];
   /** Present only if the cluster file has `backup`. */
   readonly backups?: BackupEvidence | undefined;
+  /** Present only if the cluster file has the feature `volume-backup`. */
+  readonly volumeBackups?: VolumeBackupEvidence;
   readonly certificates?: readonly Expiry[];
   readonly nodes: readonly NodeEvidence[];
   /** The state of the secrets bundle. Absent in reports from earlier Ichor releases. */

@@ -1,4 +1,5 @@
 /** Maps a cluster's causes, checks and drift to alerts. Metrics, alert rules, the log and webhooks all use this list. */
+import { hasVolumeBackup } from '../../spec/volume-backup.ts';
 import { withClusterNamed } from '../views/cluster-commands.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { nodeIn, valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
@@ -28,6 +29,8 @@ export const PROBLEMS = {
   CertificateExpiring: 'A certificate expires soon, or has expired.',
   BackupOld: 'The newest backup is older than `backup.maxAge`.',
   BackupsUnreadable: 'The backups cannot be listed.',
+  VolumeBackupFailed: 'The backup of PVCs has failed or is overdue.',
+  VolumeNotRestored: 'A PVC has a backup, and began afresh without it.',
   FileInvalid: 'The cluster file or its secrets have an error.',
   LookFailed: 'Ichor could not poll the cluster.',
 } as const;
@@ -76,6 +79,7 @@ export function canResolveProblem(
     );
   if (isHiddenByBundle(result, { name, node })) return false;
   if (name === 'BackupOld') return result.backups.kind === 'read';
+  if (name === 'VolumeBackupFailed' || name === 'VolumeNotRestored') return areVolumeBackupsRead(result) && isUp;
   if (name === 'EtcdNearlyFull')
     return result.evidence.nodes.some((one) => one.name === node && one.etcd !== undefined);
   if (name === 'StorageUnhealthy') return result.evidence.kubernetes?.storage !== undefined && result.run === undefined;
@@ -85,6 +89,10 @@ export function canResolveProblem(
   if (name === 'CheckFailed') return isUp && result.conditions.find((one) => one.name === subject)?.state !== 'running';
   if (name === 'Drift') return isUp && (seen?.facts.config ?? result.observation.kubernetes).kind === 'read';
   return isUp || !['NodeDown', 'CertificateExpiring'].includes(name);
+}
+
+function areVolumeBackupsRead({ spec, evidence: { volumeBackups } }: PollResult): boolean {
+  return !hasVolumeBackup(spec) || (volumeBackups !== undefined && volumeBackups.whyUnread === undefined);
 }
 
 /** An object that is being tried again may still fail, and a check that could not list the objects proves nothing. */
@@ -163,6 +171,9 @@ const ALERTS: Readonly<Record<string, PollProblem['name']>> = {
   'certificate-expires': 'CertificateExpiring',
   'backup-old': 'BackupOld',
   'backups-unreadable': 'BackupsUnreadable',
+  'volume-backup-failed': 'VolumeBackupFailed',
+  'volume-not-covered': 'VolumeBackupFailed',
+  'volume-not-restored': 'VolumeNotRestored',
   'etcd-nearly-full': 'EtcdNearlyFull',
   'storage-unavailable': 'StorageUnhealthy',
   'storage-degraded': 'StorageUnhealthy',

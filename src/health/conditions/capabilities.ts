@@ -42,12 +42,14 @@ function expectedHardware({ nodes }: Cluster): readonly ExpectedCapability[] {
 
 function expectedFeatures(cluster: Cluster): readonly ExpectedCapability[] {
   const perNode = cluster.nodes.flatMap((spec) =>
-    featuresOf(cluster, spec).map(({ feature, definition, use }) => ({
-      name: feature.name,
-      spec,
-      probes: probesOfFeature(definition, use),
-      ...(definition.inCluster === undefined ? {} : { installation: installationHint(definition) }),
-    })),
+    featuresOf(cluster, spec)
+      .filter(({ definition }) => definition.isJudgedByRules !== true)
+      .map(({ feature, definition, use }) => ({
+        name: feature.name,
+        spec,
+        probes: probesOfFeature(definition, use),
+        ...(definition.inCluster === undefined ? {} : { installation: installationHint(definition) }),
+      })),
   );
   const names = [...new Set(perNode.map(({ name }) => name))];
   return names.map((name) => {

@@ -1,11 +1,19 @@
 /** Gathers the evidence of the cheap sources, mostly from answers that the observation and the health checks already have. */
+import type { VolumeBackup } from '../../backup/volumes/port.ts';
 import { messageOf } from '../../base/errors.ts';
 import { groupBy } from '../../base/node-names.ts';
 import { optional } from '../../base/record.ts';
+import { visibleText } from '../../base/visible-text.ts';
 import { addonInstallOptions } from '../../catalog/features/addon.ts';
 import { isContainer } from '../../catalog/platforms.ts';
 import type { WantedImage } from '../../images/drift.ts';
-import { NO_ETCD_HERE, valueOf, type NodeObservation, type Observation } from '../../observe/facts/observation.ts';
+import {
+  NO_ETCD_HERE,
+  valueOf,
+  type Fact,
+  type NodeObservation,
+  type Observation,
+} from '../../observe/facts/observation.ts';
 import { identify } from '../../observe/inventory/inventory.ts';
 import { powerMethodReports, whyMiswired } from '../../observe/inventory/power.ts';
 import { wantedIp, type Cluster, type NodeSpec } from '../../spec/model.ts';
@@ -22,10 +30,13 @@ import { volumeId } from '../conditions/volumes-ready.ts';
 import { formerAddress } from '../../observe/facts/node-moves.ts';
 import { mediaOf } from '../../catalog/boot.ts';
 import { isSilentMachine } from '../../observe/discovery/silences.ts';
+import { readVolumeBackups } from './volume-backups.ts';
 
 /** Backup and certificate data, read outside the nodes. */
 export interface Upkeep {
   readonly backups?: BackupEvidence['listed'] | undefined;
+  /** Absent without the feature `volume-backup`. */
+  readonly volumeBackups?: Fact<readonly VolumeBackup[]> | undefined;
   readonly certificates: readonly Expiry[];
 }
 
@@ -97,9 +108,25 @@ export async function gatherBasics(
     changedObjects: changedAddonObjects(observation),
     ...unfinishedWork(observation),
     backups: backupsOf(cluster, upkeep?.backups),
+    ...(await readVolumes(input, observation, upkeep, onUnread('Kubernetes'))),
     certificates: upkeep?.certificates ?? [],
     unread,
   };
+}
+
+async function readVolumes(
+  input: HealthInput,
+  observation: Observation,
+  upkeep: Upkeep | undefined,
+  onUnread: NodeReading['onUnread'],
+): Promise<Pick<Evidence, 'volumeBackups'>> {
+  if (upkeep?.volumeBackups === undefined) return {};
+
+  const found = await readVolumeBackups(input, observation, upkeep.volumeBackups).catch(
+    (reason: unknown) => void onUnread('the backups of PVCs', reason),
+  );
+
+  return optional('volumeBackups', found);
 }
 
 async function readNode(
@@ -226,10 +253,12 @@ function leftoversIn({
   nodes,
   suspendedBudgets = [],
   pausedGitOps = [],
+  stoppedWork,
   areManifestsDue,
 }: Observation): readonly string[] {
   return [
     ...suspendedBudgets.map(({ namespace, name }) => `the PodDisruptionBudget ${namespace}/${name} is suspended`),
+    ...Object.keys(stoppedWork?.workloads ?? {}).map((title) => `${visibleText(title)} is stopped for a restore`),
     ...pausedGitOps.map(({ object }) => `${object} is paused`),
     ...(areManifestsDue ? ["Talos' manifests have changed, but their objects have not been updated"] : []),
     ...nodes

@@ -184,6 +184,9 @@ import { apiRestarted } from './kubernetes/api-restarted.ts';
 import { hostnameChanged } from './machines/hostname-changed.ts';
 import { addressChanged } from './network/address-changed.ts';
 import { corefileEdited } from './objects/corefile-edited.ts';
+import { volumeBackupFailed } from './upkeep/volume-backup-failed.ts';
+import { volumeNotCovered } from './upkeep/volume-not-covered.ts';
+import { volumeNotRestored } from './upkeep/volume-not-restored.ts';
 
 export const RULES: readonly Rule[] = [
   ...COMMON_MESSAGE_RULES,
@@ -349,6 +352,9 @@ export const RULES: readonly Rule[] = [
   versionOwnerBehind,
   backupOld,
   backupsUnreadable,
+  volumeBackupFailed,
+  volumeNotCovered,
+  volumeNotRestored,
   chainItemMissing,
   certificateExpires,
   inventoryConflict,

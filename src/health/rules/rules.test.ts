@@ -60,6 +60,13 @@ const condition = (name: string, state: string, message: string): Change =>
 const noLeader = (name: string): Change =>
   all(facts({ etcd: { kind: 'silent' } }, name), problem('etcd-majority', '', 'etcd', name));
 const backups = (listed: object): Change => cluster({ backups: { maxAgeMs: HOUR, listed } });
+const volumeBackups = (claim: object): Change =>
+  cluster({
+    volumeBackups: {
+      claims: [{ claim: 'default/notes', node: 'w-1', coverage: 'covered', ...claim }],
+      jobs: [{ node: 'w-1', name: 'backup-w-1', installedAt: 0, isSuspended: false }],
+    },
+  });
 const halfUpgraded = all(cluster({ kubernetesUpgrade: 'now' }), inside('facts.kubernetesNode', { kubelet: 'v1.35.0' }));
 const notUpgraded = all(cluster({ kubernetesUpgrade: 'now' }), inside('wanted', { kubernetes: 'v1.37.0' }));
 const address =
@@ -406,6 +413,13 @@ const CASES: Readonly<Record<string, readonly Change[]>> = {
   ),
   'backup-old': both((ageMs) => backups({ kind: 'read', value: [{ takenAt: NOW - ageMs }] }), 2 * HOUR, HOUR / 2),
   'backups-unreadable': [backups({ kind: 'unread', why: '403' }), backups({ kind: 'read', value: [] })],
+  'volume-backup-failed': both((overdueAt) => volumeBackups({ folder: 'files', overdueAt }), NOW - HOUR, NOW + HOUR),
+  'volume-not-covered': both((coverage) => volumeBackups({ coverage }), 'elsewhere', 'covered'),
+  'volume-not-restored': both(
+    (unrestored) => volumeBackups({ unrestored }),
+    { history: '0a1b2c3d', takenAt: NOW },
+    undefined,
+  ),
   'chain-item-missing': both(
     (missingChainItems) => cluster({ missingChainItems }),
     [{ name: 'spegel', listedIn: 'helmfile.yaml', lacking: 'the checkout' }],

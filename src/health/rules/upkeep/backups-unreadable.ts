@@ -9,5 +9,9 @@ export const backupsUnreadable: Rule = {
   why: 'Their age is unknown, and a restore could not read them from this computer.',
   remedy: 'Check `backup.to` and its credentials.',
   severity: 'warning',
-  find: onCluster(({ backups }) => backups?.listed.kind === 'unread' && { evidence: [backups.listed.why] }),
+  find: onCluster(({ backups, volumeBackups }) => {
+    const why = backups?.listed.kind === 'unread' ? backups.listed.why : volumeBackups?.whyUnread;
+
+    return why !== undefined && { evidence: [why] };
+  }),
 };

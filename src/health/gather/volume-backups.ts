@@ -1,0 +1,170 @@
+/** Reads how each local-path PVC stands to its backups, and how each node's last backup job has ended. */
+import { historiesOf, parseHistoryMark, presentBackup, unrestoredHistory } from '../../backup/volumes/histories.ts';
+import type { VolumeBackup } from '../../backup/volumes/port.ts';
+import { groupBy } from '../../base/node-names.ts';
+import { isExcludedClaim, overdueAfterMs } from '../../catalog/features/volume-backup-options.ts';
+import { backupJobName, VOLUME_BACKUP_PLACES } from '../../catalog/features/volume-backup.ts';
+import { map, text } from '../../kubernetes/objects.ts';
+import { podStateOf, type PodState } from '../../kubernetes/pod-state.ts';
+import type { LiveObject, ObjectServer } from '../../kubernetes/port.ts';
+import { listLocalPathClaims, type LocalPathClaim } from '../../kubernetes/volumes/local-path-claims.ts';
+import { readClaimFolder, type ClaimFolder } from '../../observe/facts/claim-folder.ts';
+import { registeredNode } from '../../observe/facts/kubernetes-nodes.ts';
+import type { Fact, Observation } from '../../observe/facts/observation.ts';
+import { backedUpNode, coverageOf, type Coverage } from '../../spec/volume-backup.ts';
+import type { HealthInput } from '../check.ts';
+
+export interface VolumeBackupEvidence {
+  /** Why the backups cannot be listed. `claims` is empty then. */
+  readonly whyUnread?: string | undefined;
+  readonly claims: readonly ClaimEvidence[];
+  readonly jobs: readonly JobEvidence[];
+}
+
+export interface ClaimEvidence {
+  /** NAMESPACE/NAME */
+  readonly claim: string;
+  /** Absent for a PVC that had backups before the cluster was rebuilt, and has no folder now. */
+  readonly node?: string;
+  readonly coverage: Coverage;
+  /** Absent if the node could not be asked. */
+  readonly folder?: ClaimFolder['kind'] | undefined;
+  /** The time of the newest backup of the folder's present files. */
+  readonly backedUpAt?: number | undefined;
+  /** When its next backup is overdue. Absent while the feature is not installed on its node. */
+  readonly overdueAt?: number | undefined;
+  /** The backup of the files that it had before it began afresh. */
+  readonly unrestored?: Pick<VolumeBackup, 'history' | 'takenAt'> | undefined;
+}
+
+export interface JobEvidence {
+  readonly node: string;
+  readonly name: string;
+  readonly installedAt: number;
+  readonly isSuspended: boolean;
+  /** When its newest pod was created. */
+  readonly startedAt?: number;
+  readonly state?: PodState;
+}
+
+const { namespace, jobLabel } = VOLUME_BACKUP_PLACES;
+
+/** Undefined while the Kubernetes API is unreachable. */
+export async function readVolumeBackups(
+  input: HealthInput,
+  observation: Observation,
+  listed: Fact<readonly VolumeBackup[]>,
+): Promise<VolumeBackupEvidence | undefined> {
+  const { kubernetes, signal } = input;
+  if (kubernetes.kind !== 'open') return undefined;
+
+  const { session } = kubernetes;
+  const [jobs, bound] = await Promise.all([
+    readJobs(input, session.objects),
+    listLocalPathClaims(session.objects, { signal }),
+  ]);
+  // Before the feature is installed, its password and its repository need not exist.
+  if (listed.kind === 'unread') return { whyUnread: jobs.length > 0 ? listed.why : undefined, claims: [], jobs };
+
+  const known = { input, observation, jobs, backups: listed.value };
+  const present = await Promise.all(bound.map((claim) => readClaim(claim, known)));
+  const others = listed.value.filter((backup) => !bound.some(({ claim }) => claim === backup.claim));
+  const absent = others.length === 0 ? [] : lostInRebuild(others, await session.bornAt({ signal }), known);
+
+  return { claims: [...present.flat(), ...absent], jobs };
+}
+
+async function readJobs({ cluster, signal }: HealthInput, server: ObjectServer): Promise<readonly JobEvidence[]> {
+  const [cronJobs, pods] = await Promise.all([
+    server.list({ apiVersion: 'batch/v1', plural: 'cronjobs', namespace }, { signal }),
+    server.list({ apiVersion: 'v1', plural: 'pods', namespace }, { signal }),
+  ]);
+
+  return cluster.nodes.flatMap(({ name: node }) => {
+    const name = backupJobName(node);
+    const cronJob = cronJobs.find(({ metadata }) => metadata.name === name);
+    if (cronJob === undefined) return [];
+
+    // While a job tries again, its last failure still stands.
+    const own = pods.filter(({ metadata }) => metadata.labels?.[jobLabel] === name);
+    const newestFirst = own.toSorted((one, other) => createdAt(other) - createdAt(one));
+    const pod = newestFirst.find((one) => ['succeeded', 'failed'].includes(podStateOf(one).kind)) ?? newestFirst[0];
+    const stuck = newestFirst.slice(0, 1).find((one) => podStateOf(one).kind === 'pending');
+    const shown = pod && podStateOf(pod).kind === 'failed' ? pod : (stuck ?? pod);
+
+    return {
+      node,
+      name,
+      installedAt: createdAt(cronJob),
+      isSuspended: map(cronJob, 'spec')['suspend'] === true,
+      ...(shown && { startedAt: createdAt(shown), state: podStateOf(shown) }),
+    };
+  });
+}
+
+function createdAt({ metadata }: LiveObject): number {
+  return Date.parse(text(metadata, 'creationTimestamp') ?? '');
+}
+
+interface Known {
+  readonly input: HealthInput;
+  readonly observation: Observation;
+  readonly jobs: readonly JobEvidence[];
+  readonly backups: readonly VolumeBackup[];
+}
+
+async function readClaim(
+  bound: LocalPathClaim,
+  { input, observation, jobs, backups }: Known,
+): Promise<readonly ClaimEvidence[]> {
+  const { cluster, signal } = input;
+  const { claim, host, path } = bound;
+  const node = input.nodes.find(({ spec }) => (registeredNode(spec.name, observation)?.name ?? spec.name) === host);
+  const name = node?.spec.name ?? host;
+  const coverage = coverageOf(cluster, name, bound);
+  if (coverage === 'excluded') return [];
+
+  const reading = node?.kind === 'open' ? readClaimFolder(node.session, path, { signal }) : undefined;
+  const folder = await reading?.catch(() => void signal.throwIfAborted());
+  const mark = folder?.kind === 'files' ? parseHistoryMark(folder.mark) : undefined;
+  const histories = historiesOf(backups, claim);
+  const backedUpAt = (folder === undefined ? histories[0]?.newest : presentBackup(backups, claim, mark))?.takenAt;
+  // A node that has left the file has taken its folders with it.
+  const lost = folder !== undefined || node === undefined ? unrestoredHistory(histories, mark)?.newest : undefined;
+
+  const job = jobs.find((one) => one.node === name);
+  const lastChance = Math.max(backedUpAt ?? 0, mark?.since ?? 0, bound.createdAt, job?.installedAt ?? 0);
+  // A folder that was empty at the last run has had no chance since then.
+  const since =
+    mark === undefined && job?.state?.kind === 'succeeded' ? Math.max(lastChance, job.startedAt ?? 0) : lastChance;
+
+  return [
+    {
+      claim,
+      node: name,
+      coverage,
+      folder: folder?.kind,
+      backedUpAt,
+      overdueAt: job && since + overdueAfterMs(backedUpNode(cluster, name)?.options ?? {}),
+      unrestored: lost && { history: lost.history, takenAt: lost.takenAt },
+    },
+  ];
+}
+
+/** The PVCs that were still backed up when the former cluster ended. One that was deleted earlier, or in this cluster, is not missed. */
+function lostInRebuild(
+  others: readonly VolumeBackup[],
+  bornAt: number,
+  { input, backups }: Known,
+): readonly ClaimEvidence[] {
+  const endedAt = Math.max(...backups.map(({ takenAt }) => takenAt).filter((takenAt) => takenAt < bornAt));
+
+  return [...groupBy(others, ({ claim }) => claim)].flatMap(([claim, own]) => {
+    const last = historiesOf(own, claim, bornAt).find(({ isReplaced }) => !isReplaced)?.newest;
+    const options = backedUpNode(input.cluster, last?.node ?? '')?.options ?? {};
+    const wasInUse = last !== undefined && endedAt - last.takenAt <= overdueAfterMs(options);
+    if (!wasInUse || isExcludedClaim(options, claim) || own.some(({ since }) => since > bornAt)) return [];
+
+    return { claim, coverage: 'covered', unrestored: { history: last.history, takenAt: last.takenAt } };
+  });
+}

@@ -1,0 +1,70 @@
+import { ageText, timeText } from '../../../backup/names.ts';
+import { visibleText } from '../../../base/visible-text.ts';
+import { VOLUME_BACKUP_PLACES } from '../../../catalog/features/volume-backup.ts';
+import type { ClaimEvidence, JobEvidence } from '../../gather/volume-backups.ts';
+import { conditional, type Remedy } from '../../remedy.ts';
+import type { Rule } from '../../rule.ts';
+
+export const volumeBackupFailed: Rule = {
+  id: 'volume-backup-failed',
+  component: 'upkeep',
+  reads: ['upkeep'],
+  title: 'The backup of PVCs has failed or is overdue',
+  why: 'A dead disk would take everything that was written since the last backup.',
+  remedy: 'Fix the cause. The job runs again at its next time.',
+  severity: 'warning',
+  find: ({ volumeBackups, at }) =>
+    (volumeBackups?.jobs ?? []).flatMap((job) => {
+      const claims = volumeBackups?.claims.filter(({ node, coverage }) => node === job.node && coverage === 'covered');
+      const evidence = [...failureOf(job), ...(claims ?? []).flatMap((claim) => lapseOf(claim, at))];
+      if (evidence.length === 0) return [];
+
+      const lines = [...evidence, ...stallOf(job)];
+      return {
+        node: job.node,
+        subject: job.node,
+        evidence: lines,
+        summary: () => lines.join(' '),
+        remedy: remedyFor(job, at),
+      };
+    }),
+};
+
+function failureOf({ node, state, startedAt = 0 }: JobEvidence): readonly string[] {
+  if (state?.kind !== 'failed') return [];
+  const reason = visibleText((state.why ?? 'its pod has left no message').split('\n').join('; ')).replace(/\.$/, '');
+
+  return [`The backup of the PVCs on ${node} failed at ${timeText(startedAt)}: ${reason}.`];
+}
+
+function lapseOf(
+  { claim, folder, backedUpAt, overdueAt = Infinity, unrestored }: ClaimEvidence,
+  now: number,
+): readonly string[] {
+  // A folder that a restore would bring back is the matter of `volume-not-restored`.
+  if (folder === 'missing') return unrestored ? [] : [`The folder of ${claim} is missing, so it cannot be backed up.`];
+  if (folder === 'empty' || now <= overdueAt) return [];
+
+  return [
+    backedUpAt === undefined
+      ? `${claim} has no backup.`
+      : `The last backup of ${claim} is ${ageText(now - backedUpAt)} old.`,
+  ];
+}
+
+function stallOf({ name, isSuspended, state }: JobEvidence): readonly string[] {
+  if (isSuspended) return [`The CronJob ${name} is suspended.`];
+
+  return state?.kind === 'pending' ? [`The job's pod does not start: ${visibleText(state.why ?? 'Pending')}`] : [];
+}
+
+function remedyFor({ name }: JobEvidence, now: number): Remedy {
+  const words = `kubectl -n ${VOLUME_BACKUP_PLACES.namespace} create job`;
+  const command = conditional(
+    words,
+    `--from=cronjob/${name}`,
+    `retry-${Math.floor(now / 3_600_000)}-${name.slice(-40)}`,
+  );
+
+  return ['Fix the cause. The job runs again at its next time, or now with ', command, '.'];
+}

@@ -1,0 +1,24 @@
+import { conditional } from '../../remedy.ts';
+import type { Rule } from '../../rule.ts';
+import { onCluster } from '../../search.ts';
+
+export const volumeNotCovered: Rule = {
+  id: 'volume-not-covered',
+  component: 'upkeep',
+  reads: ['upkeep'],
+  title: 'A local-path PVC lies where volume-backup does not look',
+  why: "The job saves only the folders with local-path's default names, on the nodes that have both features.",
+  remedy: [
+    "Give its node the feature, and leave local-path's `pathPattern` unset. If it needs no backup, list it under `exclude`. Then run ",
+    conditional('ichor apply'),
+    '.',
+  ],
+  severity: 'warning',
+  find: onCluster(({ volumeBackups, nodes }) => {
+    const evidence = (volumeBackups?.claims ?? [])
+      .filter(({ coverage, node }) => coverage === 'elsewhere' && nodes.some(({ name }) => name === node))
+      .map(({ claim, node }) => `${claim} on ${node} is not backed up.`);
+
+    return evidence.length > 0 && { evidence, summary: () => evidence.join(' ') };
+  }),
+};
