@@ -21,6 +21,7 @@ import { storedObjects } from './manifests.ts';
 import { budgetObjects, deletePod, evictionRefusal } from './evictions.ts';
 import { answerKubeletRequest } from './pod-logs.ts';
 import { podObjects, systemWorkloads, orphanedPods } from './system-pods.ts';
+import { runVolumePod } from './volume-backups.ts';
 import { reconcilePods, storedWorkloads, workloadPods } from './workloads.ts';
 import { parseBody, deleteObject, write, writtenObject, type ObjectWrite } from './written-objects.ts';
 import { isAuthenticated } from './other-users.ts';
@@ -314,6 +315,7 @@ function answerWrite(simulation: Simulation, machine: string, request: ApiReques
     if (isDryRun) turn.world = before;
     return written;
   });
+  if (answer.kind === 'written' && how !== 'merge' && !isDryRun) runVolumePod(simulation, machine, path, answer.object);
   if (answer.kind === 'refused')
     return status(how === 'json-patch' || answer.why.includes(' is invalid: ') ? 422 : 400, 'Invalid', answer.why);
   if (answer.kind === 'written') return json(method === 'POST' ? 201 : 200, answer.object);

@@ -22,6 +22,12 @@ export const KUBERNETES_BEHAVIOURS: readonly Behaviour[] = [
     source: 'a simplification; the same suite of add-on tests runs with Helm 3 and 4 against kube-apiserver',
   },
   {
+    name: 'volume-backup',
+    what: "A pod of volume-backup does its task at once: a folder's mark names its history, each history has its own retention and keeps its last backup, and an unmounted volume fails. No CronJob starts a pod by itself, and local-path provisions nothing.",
+    mark: 'assumed',
+    source: "a simplification; the same suite runs the feature's script with restic 0.18.1",
+  },
+  {
     name: 'services-and-admission',
     what: "A Service's endpoints are its running pods, and an APIService is available if its Service exists. No webhook is called, every access review is allowed, and no Job expires. The pod probe fails only without kube-proxy, without CoreDNS at the kubelet's `clusterDNS`, or for pods that are left on flannel.",
     mark: 'assumed',

@@ -8,7 +8,7 @@ import type { RunningView } from './resources/resource.ts';
 import { scratchFiles } from './scratch-files.ts';
 import { listAt, textAt } from './tree.ts';
 import { volumeViews } from './volume-views.ts';
-import { visibleFiles } from './written-files.ts';
+import { visibleContents } from './written-files.ts';
 import { datedCertificate, YEAR_MS } from './own-certificates.ts';
 import { loaderVariables } from './boot-loader.ts';
 import { storedLog } from './stored-log.ts';
@@ -60,9 +60,8 @@ function readFiles(view: RunningView): ReadonlyMap<string, string> {
     ...loaderVariables(view.machine),
     ...(log === undefined ? [] : [['/var/log/machined.log', log.map((line) => `[talos] ${line}\n`).join('')] as const]),
     ...kubeletFiles(view),
-    ...[...visibleFiles(view.machine), ...scratchFiles(view), ...flannelFiles(run)].map(
-      (path) => [path, 'simulated\n'] as const,
-    ),
+    ...visibleContents(view.machine).map(({ path, content }) => [path, content] as const),
+    ...[...scratchFiles(view), ...flannelFiles(run)].map((path) => [path, 'simulated\n'] as const),
   ]);
 }
 

@@ -6,6 +6,7 @@ import { IchorError } from '../../base/errors.ts';
 import type { SchematicOverlay } from '../../talos/schematic/schematic.ts';
 import type { EtcdCluster } from '../cluster/etcd.ts';
 import type { KubernetesCluster } from '../cluster/kubernetes.ts';
+import type { SimulatedSnapshot } from '../cluster/volume-backups.ts';
 import type { Latencies } from '../latencies.ts';
 import { nextEventId } from './event-id.ts';
 import { seededHex, seededUuid, type Seed } from '../seeded.ts';
@@ -46,6 +47,10 @@ export interface World {
   readonly seed: Seed;
   readonly machines: Readonly<Record<string, Machine>>;
   readonly clusters: Readonly<Record<string, ClusterState>>;
+  /** The restic repository of the feature `volume-backup`, which outlives every cluster. */
+  readonly volumeSnapshots?: readonly SimulatedSnapshot[];
+  /** The error with which that repository's store answers. */
+  readonly storeFailure?: string | undefined;
 }
 
 export interface Turn {

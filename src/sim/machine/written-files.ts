@@ -10,6 +10,7 @@ export interface WrittenFile {
   readonly path: string;
   /** The UUID of the partition or whole-disk volume that holds the file. */
   readonly partition: string;
+  readonly content?: string;
 }
 
 export function writeFileOn(machine: Machine, path: string): readonly WrittenFile[] {
@@ -19,9 +20,13 @@ export function writeFileOn(machine: Machine, path: string): readonly WrittenFil
 }
 
 export function visibleFiles(machine: Machine): readonly string[] {
+  return visibleContents(machine).map(({ path }) => path);
+}
+
+export function visibleContents(machine: Machine): readonly { readonly path: string; readonly content: string }[] {
   return machine.writtenFiles
     .filter(({ path, partition }) => backingPartition(machine, path) === partition)
-    .map(({ path }) => path);
+    .map(({ path, content = 'simulated\n' }) => ({ path, content }));
 }
 
 /** The UUID of the partition whose mount point is the path's nearest ancestor. Only /var is writable. */
@@ -32,4 +37,28 @@ export function backingPartition(machine: Machine, path: string): string | undef
   if (nearest?.disk !== undefined)
     return nearest.partition?.uuid ?? contentOf(machine, nearest.disk).uuid ?? nearest.disk;
   return nearest && findPartition(machine, 'EPHEMERAL')?.partition.uuid;
+}
+
+/** The content of the visible files below a folder, by their paths within it. */
+export function filesBelow(machine: Machine, folder: string): Readonly<Record<string, string>> {
+  const below = visibleContents(machine).filter(({ path }) => path.startsWith(`${folder}/`));
+
+  return Object.fromEntries(below.map(({ path, content }) => [path.slice(folder.length + 1), content]));
+}
+
+/** Gives the folder these files, and no others. */
+export function replaceFolder(
+  machine: Machine,
+  folder: string,
+  files: Readonly<Record<string, string>>,
+): readonly WrittenFile[] {
+  const partition = backingPartition(machine, `${folder}/`);
+  if (partition === undefined) return machine.writtenFiles;
+
+  const others = machine.writtenFiles.filter(
+    (file) => file.partition !== partition || !file.path.startsWith(`${folder}/`),
+  );
+  const own = Object.entries(files).map(([name, content]) => ({ path: `${folder}/${name}`, partition, content }));
+
+  return [...others, ...own];
 }
