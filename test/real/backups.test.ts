@@ -1,13 +1,10 @@
 /** Backups with real programs: SeaweedFS as the S3 store, `age`, `tar` and `zstd`, and Talos' own etcd for the rehearsal. */
-import { execFileSync, spawn, type ChildProcess } from 'node:child_process';
-import { once } from 'node:events';
+import { execFileSync } from 'node:child_process';
 import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
-import { createServer, type AddressInfo } from 'node:net';
 import { Readable } from 'node:stream';
 import { rootCertificates } from 'node:tls';
 import { gunzipSync } from 'node:zlib';
-import { S3mini } from 's3mini';
-import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { createS3Place } from '../../src/backup/places/s3.ts';
 import { tryInEtcd } from '../../src/backup/trial-etcd.ts';
 import { verifySnapshot } from '../../src/backup/verify-snapshot.ts';
@@ -16,6 +13,7 @@ import { proxiedFetch } from '../../src/images/proxied-fetch.ts';
 import { describeBackupPlace } from '../contract/backup/backup-place.ts';
 import { openBackedUp, type BackedUp } from '../support/backed-up.ts';
 import { real } from '../support/real.ts';
+import { startSeaweed, type Seaweed } from '../support/seaweed.ts';
 
 const [weed, etcd] = [real('weed'), real('etcd-of-talos-1.13.9')];
 const KEYS = { accessKeyId: 'test-key', secretAccessKey: 'test-secret' };
@@ -25,7 +23,7 @@ const signal = new AbortController().signal;
 
 describe.skipIf(weed === undefined)('backups with real programs', () => {
   let world: BackedUp;
-  let server: ChildProcess;
+  let store: Seaweed;
   let endpoint = '';
   let env: Record<string, string>;
   const open = (prefix: string, more = {}) =>
@@ -35,36 +33,13 @@ describe.skipIf(weed === undefined)('backups with real programs', () => {
 
   beforeAll(async () => {
     world = await openBackedUp();
-    const flags = await freePorts(
-      ['master.port', 'volume.port', 'filer.port', 's3.port'].flatMap((name) => [name, `${name}.grpc`]),
-    );
-    const credentials = [{ accessKey: KEYS.accessKeyId, secretKey: KEYS.secretAccessKey }];
-    world.lab.writeFile(
-      'weed/s3.json',
-      JSON.stringify({ identities: [{ name: 'test', credentials, actions: ['Admin'] }] }),
-    );
-    const fixed =
-      '-s3 -s3.config=s3.json -s3.port.iceberg=0 -dir=. -ip=127.0.0.1 -ip.bind=127.0.0.1 -master.volumeSizeLimitMB=64';
-    const args = ['server', ...fixed.split(' '), ...Object.entries(flags).map(([name, port]) => `-${name}=${port}`)];
-    server = spawn(weed ?? '', args, { cwd: world.path('weed'), env: {}, stdio: 'ignore' });
-    endpoint = `http://127.0.0.1:${flags['s3.port']}`;
+    store = await startSeaweed(weed ?? '', world.path('weed'), fetch);
+    endpoint = store.endpoint;
     env = {
       AWS_ENDPOINT_URL: endpoint,
       AWS_ACCESS_KEY_ID: KEYS.accessKeyId,
       AWS_SECRET_ACCESS_KEY: KEYS.secretAccessKey,
     };
-    await vi.waitFor(
-      async () => {
-        await new S3mini({
-          ...KEYS,
-          endpoint: `${endpoint}/backups`,
-          region: 'us-east-1',
-          fetch: (url, init) => fetch(String(url), init),
-        }).createBucket();
-        await open('').write('first', Readable.from([Buffer.from('x')]));
-      },
-      { timeout: 120_000, interval: 1_000 },
-    );
     for (const [name, text] of Object.entries(KEYS)) world.lab.writeFile(name, text);
     const s3 = { endpoint, accessKeyId: { file: 'accessKeyId' }, secretAccessKey: { file: 'secretAccessKey' } };
     const backup = { to: 's3://backups/lab', s3, recipients: [world.recipient], retention: { weekly: 1 } };
@@ -72,7 +47,7 @@ describe.skipIf(weed === undefined)('backups with real programs', () => {
   }, 240_000);
 
   afterAll(async () => {
-    if (server.kill('SIGKILL')) await once(server, 'close');
+    await store.stop();
     await world.lab.close();
   });
 
@@ -169,11 +144,3 @@ describe.skipIf(weed === undefined)('backups with real programs', () => {
     },
   );
 });
-
-async function freePorts(names: readonly string[]): Promise<Record<string, number>> {
-  const servers = names.map(() => createServer().listen(0, '127.0.0.1'));
-  await Promise.all(servers.map((server) => once(server, 'listening')));
-  const ports = servers.map((server) => (server.address() as AddressInfo).port);
-  await Promise.all(servers.map((server) => once(server.close(), 'close')));
-  return Object.fromEntries(names.map((name, index) => [name, ports[index] ?? 0]));
-}

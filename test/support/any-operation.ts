@@ -9,7 +9,11 @@ import type { OperatorWorld } from './example-world.ts';
 import { createMemoryDatabaseFile } from './memory-store.ts';
 import type { SecretName } from '../../src/talos/secrets-bundle.ts';
 
-export const OPERATION_NAMES = Object.keys(operations) as (keyof typeof operations)[];
+/** A restore of volumes needs backups, and touches no machine. `test/contract/lifecycle/volume-backup/` has its guards. */
+export const OPERATION_NAMES = Object.keys(operations).filter((name) => name !== 'restoreVolumes') as Exclude<
+  keyof typeof operations,
+  'restoreVolumes'
+>[];
 
 /** An operation takes what it needs. One that needs another argument does not compile until it is here. */
 export function anyOperation(
@@ -23,6 +27,7 @@ export function anyOperation(
     nodes: undefined,
     force: false,
     volume: 'EPHEMERAL',
+    volumes: ['all'],
     secret,
     snapshot: createMemoryDatabaseFile('saved.db', snapshot),
   };

@@ -12,6 +12,7 @@ import { imageContents, registerPinnedSchematics } from '../../src/cli/cluster/i
 import { createStepPreparation } from '../../src/app/runs/image-factory.ts';
 import { bootImage } from '../../src/app/runs/proxmox.ts';
 import { imageOf, wantedImages } from '../../src/images/node-image.ts';
+import { read, unread } from '../../src/observe/facts/observation.ts';
 import { createOlderForms, renderAll } from '../../src/observe/machine-config/render-nodes.ts';
 import { mayHavePlainVar } from '../../src/spec/node-features.ts';
 import { defaultsOf } from '../../src/observe/machine-config/talos-defaults.ts';
@@ -27,6 +28,7 @@ import type { VipDrill } from '../../src/lifecycle/core/step/step-context.ts';
 import type { PortState } from '../../src/observe/facts/port-state.ts';
 import type { Plan } from '../../src/lifecycle/core/plan/plan.ts';
 import { issueKubernetesClientCertificate, issueTalosClientCertificate } from '../../src/pki/issue.ts';
+import { hasVolumeBackup } from '../../src/spec/volume-backup.ts';
 import { createInProcessProxmoxConnector } from './proxmox-in-process.ts';
 import { createNodeMachines } from '../../src/providers/proxmox/machines.ts';
 import { decodePair, decodePem, generateBundle } from '../../src/secrets/bundle.ts';
@@ -44,6 +46,7 @@ import { createVirtualClock, type VirtualClock } from '../../src/sim/virtual-clo
 import { loadWithTexts, withEffectiveNetwork } from '../../src/render/configured.ts';
 import { controlPlanes, type Cluster } from '../../src/spec/model.ts';
 import { withSecrets, type FeatureSecret } from '../../src/spec/node-features.ts';
+import { memoryVolumeBackups } from './memory-volume-backups.ts';
 import { createMemoryJournal, createMemoryLocks, createMemorySnapshots } from './memory-store.ts';
 import { systemRandom } from '../../src/base/system.ts';
 import { schematicId, type Schematic } from '../../src/talos/schematic/schematic.ts';
@@ -260,6 +263,14 @@ export async function operatorWorld(
   const events: RunEvent[] = [];
   const { onPlan, askConsent, onNote } = options;
   const dialogue = { ...(onPlan && { onPlan }), ...(askConsent && { askConsent }), ...(onNote && { onNote }) };
+  const volumeBackups = memoryVolumeBackups(simulation);
+  const readUpkeep: LifecycleDeps['readUpkeep'] = async (_, signal) => ({
+    certificates: [],
+    volumeBackups: await volumeBackups.list(signal).then(
+      (all) => read(all, 'the simulated store'),
+      (reason: unknown) => unread(String(reason)),
+    ),
+  });
   const using = async <T>(task: (opened: Lifecycle) => Promise<T>): Promise<T> => {
     const opened = createLifecycle({
       redactor: createRedactor(),
@@ -301,6 +312,7 @@ export async function operatorWorld(
       ...(options.at && { at: options.at }),
       ...(options.gates && { gates: options.gates }),
       gateCommands: options.gateCommands ?? [],
+      ...(hasVolumeBackup(cluster) && { volumeBackups, readUpkeep }),
       snapshots: options.snapshots ?? createMemorySnapshots(),
       writeKept: options.writeKept ?? (async () => cluster.keep?.file ?? ''),
     });

@@ -29,7 +29,8 @@ export const SAMPLES: readonly (readonly [RegExp, string])[] = [
   [/cipherSuite$/, '[3, 17]'],
   [/overlay\.name$/, '[rpi_generic, rpi_5]'],
   [/^backup\.retention/, '[1, 2]'],
-  [/etcd-backup\.schedule$/, '["@hourly", "@daily"]'],
+  [/(etcd|volume)-backup\.schedule$/, '["@hourly", "@daily"]'],
+  [/volume-backup\.retention$/, '[{ daily: 1 }, { daily: 2 }]'],
   [/^backup\.(maxAge|every)/, '[1d, 2d]'],
   [/^backup\.recipients/, '[age1one, age1two]'],
   [/(timeout|offTime|bootTimeout)$/, '[5m, 6m]'],
@@ -174,6 +175,10 @@ export const SETTINGS: readonly (readonly [RegExp, string])[] = [
   [
     /^features\.etcd-backup/,
     'features: { etcd-backup: { install: true } }\nbackup: { to: s3://a/b, recipients: [age1a] }',
+  ],
+  [
+    /^features\.volume-backup/,
+    'features: { local-path: { install: true }, volume-backup: { install: true } }\nbackup: { to: s3://a/b }',
   ],
   [/^bootstrap\.namespaces\.0\./, 'bootstrap: { namespaces: [{ name: own }] }'],
   [/^bootstrap\.secrets\.0\./, 'bootstrap: { secrets: [{ file: one.yaml }] }'],

@@ -38,6 +38,7 @@ const KEYS: Readonly<Record<string, object>> = {
   'qemu-guest-agent': ON_PROXMOX,
   multipath: MULTIPATH,
   trident: MULTIPATH,
+  'volume-backup': { backup: { to: 's3://backups/home' } },
   'etcd-backup': { backup: { to: 's3://backups/home', recipients: [RECIPIENT] } },
 };
 
@@ -47,7 +48,8 @@ test.each(FEATURES.map((feature) => [feature.name, feature] as const))('%s', asy
 
   const vip = name === 'kube-vip' && { vip: '192.168.1.10' };
   const written = parse(renderTemplate({ name: 'home', controlPlanes: 1, workers: 0, cni: 'cilium', ...vip }));
-  const features = { [name]: { ...OPTIONS[name], ...(addon !== undefined && { install: true }) } };
+  const needed = name === 'volume-backup' && { 'local-path': { install: true } };
+  const features = { ...needed, [name]: { ...OPTIONS[name], ...(addon !== undefined && { install: true }) } };
   writeFileSync(folder.path('cluster.yaml'), stringify({ ...written, features, ...KEYS[name] }));
 
   const { code, stdout, stderr } = await folder.run(['rehearse', '--speed', '1000']);

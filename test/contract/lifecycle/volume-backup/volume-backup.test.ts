@@ -1,0 +1,273 @@
+/** The feature `volume-backup` in sequence with the commands that erase and restore PVCs, on simulated machines. */
+import { describe, expect, test } from 'vitest';
+import { sleep } from '../../../../src/base/system.ts';
+import { convergeUnattended } from '../../../../src/lifecycle/apply/index.ts';
+import type { Operation } from '../../../../src/lifecycle/core/runner/operation.ts';
+import { operations } from '../../../../src/lifecycle/subjects.ts';
+import { runConsenting } from '../../../support/any-operation.ts';
+import {
+  backedUpWorld,
+  deployWithClaim,
+  failStore,
+  filesIn,
+  fileWithBackups,
+  passNight,
+  setFiles,
+} from '../../../support/backed-up-volumes.ts';
+import { FILE } from '../../../support/edited-cluster.ts';
+import { operatorWorld, type OperatorWorld } from '../../../support/example-world.ts';
+import { lintWith, rules } from '../../../support/linted.ts';
+import { memoryVolumeBackups, passwordFileOf } from '../../../support/memory-volume-backups.ts';
+import { at } from '../../../talos/lab/facts.ts';
+
+const { signal } = new AbortController();
+const NODE = 'w-1';
+const DATA_VOLUME = `volumes:
+  EPHEMERAL: { maxSize: 20GiB }
+  local-path-provisioner: { maxSize: 5GiB, minSize: 1GiB, disk: system }
+`;
+const HOUR = 3_600_000;
+const DEPLOYMENT = { apiVersion: 'apps/v1', plural: 'deployments', namespace: 'default', name: 'notes' };
+
+const restore = (more = {}) => operations.restoreVolumes({ volumes: ['default/notes'], ...more });
+const wipe = () => operations.reset({ node: NODE, what: ['EPHEMERAL'] });
+const run = (world: OperatorWorld, operation: Operation) => runConsenting(world, operation, signal);
+const replicas = async (world: OperatorWorld) =>
+  at(await world.withKubernetes(({ objects }) => objects.get(DEPLOYMENT)), 'spec', 'replicas');
+
+async function volumeCauses(world: OperatorWorld) {
+  return (await world.status()).causes.filter(({ rule }) => /volume|backup/.test(rule));
+}
+
+/** An application with one note, which a night has saved. */
+async function withNotes(text = fileWithBackups()) {
+  const world = await backedUpWorld(text);
+  const folder = deployWithClaim(world, NODE, 'notes');
+  setFiles(world, NODE, folder, { note: 'first' });
+  await passNight(world, NODE);
+
+  const files = () => filesIn(world, NODE, folder);
+  const write = (note: string) => setFiles(world, NODE, folder, { ...files(), note });
+  return { world, folder, files, write };
+}
+
+test.each([
+  ['no `backup`', '', true],
+  ['a directory', 'backup: { to: backups }', true],
+  ['a Service', 'backup: { to: s3://a/b, s3: { endpoint: "http://minio.minio.svc:9000" } }', true],
+  ['the loopback address', 'backup: { to: s3://a/b, s3: { endpoint: "http://127.0.0.1:9000" } }', true],
+  ['a store elsewhere', 'backup: { to: s3://a, s3: { endpoint: "https://nas.example" } }', false],
+])('the store of the feature is checked: %s', async (_, backup, isError) => {
+  const findings = await lintWith(`${backup}\nfeatures: { local-path: true, volume-backup: { install: true } }`);
+
+  expect(rules(findings).includes('error feature-install')).toBe(isError);
+});
+
+describe('the password', () => {
+  test('is created only by hand, and an unattended run names that command', async () => {
+    const first = await backedUpWorld(FILE);
+    const world = await operatorWorld(fileWithBackups(), { inside: first });
+
+    const unattended = await world.using((opened) => opened.run(convergeUnattended('all', true), {}, signal));
+
+    expect(unattended.message).toContain('only `ichor apply`');
+    expect(passwordFileOf(world.simulation).password).toBeUndefined();
+    expect(await world.apply()).toMatchObject({ exit: 0, saved: [{ path: 'volume-backup.sops.yaml' }] });
+    expect((await world.plan()).plan.steps).toEqual([]);
+  });
+
+  test('comes back from the cluster, and is never replaced while backups need it', async () => {
+    const { world } = await withNotes();
+    const file = passwordFileOf(world.simulation);
+
+    file.password = undefined;
+    expect(await run(world, operations.rebuildAll())).toMatchObject({
+      exit: 4,
+      hint: expect.stringContaining('writes it from the cluster'),
+    });
+    await world.apply();
+    expect(file.password).toBe('sample');
+
+    file.password = undefined;
+    await world.withKubernetes(async ({ objects }) => {
+      const address = { apiVersion: 'v1', plural: 'secrets', namespace: 'volume-backup', name: 'volume-backup' };
+      await objects.remove(address, (await objects.get(address))?.metadata.uid ?? '');
+    });
+    expect((await world.apply()).hint).toContain('No new password was made');
+    expect(file.password).toBeUndefined();
+  });
+});
+
+describe('a restore', () => {
+  test('needs its consent, takes the backup of a time, and leaves etcd and the replicas as they were', async () => {
+    const { world, files, write } = await withNotes(fileWithBackups('retention: { hourly: 2 }'));
+    const time = world.clock.now();
+    await world.clock.run(sleep(world.clock, HOUR));
+    write('second');
+    await passNight(world, NODE);
+    write('damaged');
+
+    const refused = await world.using((opened) => opened.run(restore(), {}, signal));
+    expect(refused).toMatchObject({ exit: 4, hint: expect.stringContaining('erase:pvc/default/notes') });
+    expect(files()).toMatchObject({ note: 'damaged' });
+
+    expect(await run(world, restore())).toMatchObject({ exit: 0 });
+    expect(files()).toMatchObject({ note: 'second' });
+    expect(await run(world, restore({ volumes: ['all'], time }))).toMatchObject({ exit: 0 });
+    expect(files()).toMatchObject({ note: 'first' });
+    expect([await replicas(world), world.births(), await volumeCauses(world)]).toEqual([2, 1, []]);
+  });
+
+  test.each(['fetch-volumes/w-1', 'stop-workloads', 'save-replaced-files/w-1', 'swap-volumes/w-1'])(
+    'that is interrupted after %s starts the application again, on one whole set of files',
+    async (step) => {
+      const { world: first, files, write } = await withNotes();
+      write('damaged');
+      const stop = new AbortController();
+      const world = await operatorWorld(fileWithBackups(), {
+        inside: first,
+        onEvent: (event) => event.kind === 'step-done' && event.step === step && stop.abort(),
+      });
+
+      expect(await runConsenting(world, restore(), stop.signal)).toMatchObject({ exit: 130 });
+
+      expect(await replicas(world)).toBe(2);
+      expect(files()['note']).toBe(step.startsWith('swap') ? 'first' : 'damaged');
+      expect(filesIn(world, NODE, '.ichor')).toEqual({});
+      expect((await world.plan()).plan.steps).toEqual([]);
+    },
+  );
+
+  test('replaces nothing if the present files cannot be saved', async () => {
+    const { world: first, files, write } = await withNotes();
+    write('unsaved');
+    const world = await operatorWorld(fileWithBackups(), {
+      inside: first,
+      onEvent: (event) =>
+        event.kind === 'step-done' && event.step === 'stop-workloads' && failStore(first, 'it is full'),
+    });
+
+    expect(await run(world, restore())).toMatchObject({ exit: 3, message: expect.stringContaining('it is full') });
+
+    expect([files()['note'], await replicas(world)]).toEqual(['unsaved', 2]);
+  });
+
+  test('refuses a StatefulSet that would lose its PVC when it is scaled down', async () => {
+    const { world } = await withNotes();
+    const spec = {
+      containers: [{ name: 'db' }],
+      volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'notes' } }],
+    };
+    world.put('/apis/apps/v1/namespaces/default/statefulsets/db', {
+      metadata: { name: 'db' },
+      spec: { persistentVolumeClaimRetentionPolicy: { whenScaled: 'Delete' }, template: { spec } },
+    });
+
+    expect(await run(world, restore())).toMatchObject({
+      exit: 4,
+      message: expect.stringContaining('would delete its PVCs'),
+    });
+  });
+});
+
+describe('a run that erases a PVC', () => {
+  test.each([
+    ['a reset', wipe],
+    ['a reset without a drain', () => operations.reset({ node: NODE, what: ['EPHEMERAL'], graceful: false })],
+    ['a rebuild of its node', () => operations.rebuild({ node: NODE })],
+    ['a rebuild', () => operations.rebuildAll()],
+  ])('saves it first, and names the command that brings it back: %s', async (name, erase) => {
+    const { world, write } = await withNotes();
+    write('after the night');
+
+    const { plan } = await world.using((opened) => opened.preview(erase(), signal));
+    const result = await run(world, erase());
+
+    expect(plan.findings.map(({ message }) => message).join()).toContain('default/notes (0 minutes old)');
+    expect(result.exit, result.message).toBe(0);
+    const [, history = ''] = /--volumes default\/notes --history (\w+)/.exec(JSON.stringify(result.causes)) ?? [];
+    expect(history).not.toBe('');
+
+    // The application starts afresh, after a rebuild on another node, and a night passes.
+    const [node, id] = name === 'a rebuild' ? ['cp-1', '2222'] : [NODE, '1111'];
+    const folder = deployWithClaim(world, node, 'notes', id);
+    setFiles(world, node, folder, { note: 'fresh' });
+    await passNight(world, node);
+    expect(await volumeCauses(world)).toMatchObject([
+      { rule: 'volume-not-restored', remedy: expect.stringContaining(history) },
+    ]);
+    expect(await run(world, restore())).toMatchObject({
+      exit: 4,
+      hint: expect.stringContaining(`--history ${history}`),
+    });
+
+    expect(await run(world, restore({ histories: [history] }))).toMatchObject({ exit: 0 });
+    expect(filesIn(world, node, folder)).toMatchObject({ note: 'after the night' });
+    expect(await volumeCauses(world)).toEqual([]);
+  });
+
+  test.each([
+    ['a reset', wipe],
+    ['a rebuild', () => operations.rebuildAll()],
+  ])('erases nothing if that fails, unless the backup is skipped: %s', async (_, erase) => {
+    const { world, files } = await withNotes();
+    failStore(world, 'it is full');
+
+    expect(await run(world, erase())).toMatchObject({
+      exit: 3,
+      hint: expect.stringContaining('skip:volume-backup/w-1'),
+    });
+    expect(files()).toMatchObject({ note: 'first' });
+    expect((await world.kubernetesNodes()).filter(({ unschedulable }) => unschedulable)).toEqual([]);
+
+    const skipping = await operatorWorld(fileWithBackups(), { inside: world, confirmed: ['skip:volume-backup/w-1'] });
+    await run(skipping, erase());
+    expect(files()).toEqual({});
+  });
+
+  test('saves a PVC on a partition that a rebuild keeps, but not before a wipe of EPHEMERAL', async () => {
+    const { world } = await withNotes(`${fileWithBackups()}${DATA_VOLUME}`);
+    const rulesOf = async (operation: Operation) =>
+      (await world.using((opened) => opened.preview(operation, signal))).plan.findings.map(({ rule }) => rule);
+
+    expect(await rulesOf(operations.rebuildAll())).toContain('volumes-backed-up');
+    expect(await rulesOf(wipe())).not.toContain('volumes-backed-up');
+  });
+
+  test('says that no new backup is taken without the Kubernetes API', async () => {
+    const { world } = await withNotes();
+    const blind = await operatorWorld(fileWithBackups(), { inside: world, isWithoutKubernetes: true });
+
+    const { plan } = await blind.using((opened) => opened.preview(wipe(), signal));
+
+    expect(plan.findings).toContainEqual(
+      expect.objectContaining({ rule: 'volumes-not-backed-up', message: expect.stringContaining('default/notes') }),
+    );
+  });
+});
+
+test('status warns of a failed and of an overdue backup, and is quiet after a good night', async () => {
+  const { world } = await withNotes(fileWithBackups('schedule: "@hourly"'));
+  expect(await volumeCauses(world)).toEqual([]);
+
+  await world.clock.run(sleep(world.clock, 4 * HOUR));
+  expect(await volumeCauses(world)).toMatchObject([{ summary: 'The last backup of default/notes is 4 hours old.' }]);
+
+  failStore(world, 'Access Denied');
+  await passNight(world, NODE);
+  expect(await volumeCauses(world)).toMatchObject([{ summary: expect.stringContaining('Access Denied') }]);
+
+  failStore(world, undefined);
+  await passNight(world, NODE);
+  expect(await volumeCauses(world)).toEqual([]);
+});
+
+test('removing the feature deletes no backup', async () => {
+  const { world } = await withNotes();
+  const text = fileWithBackups().replace(/, volume-backup: \{.*?\}/, '');
+  const without = await operatorWorld(text, { inside: world, confirmed: ['remove:addon/volume-backup'] });
+
+  expect(await without.apply()).toMatchObject({ exit: 0 });
+
+  expect(await memoryVolumeBackups(world.simulation).list(signal)).toHaveLength(1);
+});
