@@ -153,6 +153,15 @@ export class RealCluster {
     });
   }
 
+  /** Runs SeaweedFS until the cluster ends, in place of one that runs already. `kill('store')` ends it earlier. */
+  startStore(command: readonly string[]): Promise<void> {
+    return this.#launch('store', command, {
+      title: 'S3 store',
+      line: /Start Seaweed S3 API Server/,
+      withinMs: 120_000,
+    });
+  }
+
   /** A command in the cluster's network and folder. `ichor`, `talosctl` and `kubectl` are on its path, with their configs. */
   spawn(command: readonly string[], stdio: StdioOptions = ['ignore', 'pipe', 'pipe']): ChildProcess {
     const [program = '', ...args] = [...entering(this.#group('commands')), ...this.#inside('--net'), ...command];
@@ -299,7 +308,7 @@ export class RealCluster {
   }
 
   #group(name: string): Cgroup {
-    if (!['commands', 'network', 'services', 'relays', 'git'].includes(name)) addressOf(name);
+    if (!['commands', 'network', 'services', 'relays', 'git', 'store'].includes(name)) addressOf(name);
     return below(this.#record.cgroup, name);
   }
 

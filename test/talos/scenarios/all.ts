@@ -12,6 +12,8 @@ import { doctorLayer } from './doctor-layer.ts';
 import { givenStack } from './given-stack.ts';
 import { firstRepository } from './first-repository.ts';
 import { flannel, helmPod, lateFlannel } from './flannel.ts';
+import { vmVolumeBackup } from '../volume-backup/on-disks.ts';
+import { volumeBackup } from '../volume-backup/scenario.ts';
 import { fluxBringUp, fluxCredentials, fluxRebuild } from './flux.ts';
 import {
   badApiServerArgument,
@@ -180,6 +182,7 @@ export const SCENARIOS: readonly Scenario[] = [
   firstRepository,
   firstMonth,
   argoCd,
+  volumeBackup,
 
   vmInstall,
   vmUpgrade,
@@ -204,6 +207,7 @@ export const SCENARIOS: readonly Scenario[] = [
   vmOldMedium,
   nextTalos,
   onboarding,
+  vmVolumeBackup,
 
   singleInstall,
   singleUpgrade,

@@ -110,6 +110,12 @@ export class VirtualMachine {
     for (const size of [0, VM.systemDisk.sizeBytes]) truncateSync(join(VM_FOLDER, 'system'), size);
   }
 
+  /** Cuts the power, and leaves the data disk blank. */
+  async replaceDataDisk(): Promise<void> {
+    await this.#host.kill(VM.name);
+    for (const size of [0, VM.dataDisk.sizeBytes]) truncateSync(join(VM_FOLDER, 'data'), size);
+  }
+
   /** Cuts the power, and makes it a second-hand PC: the partitions of Windows, and a drive with an image like the Talos ISO. */
   async makeSecondHand(): Promise<void> {
     await this.replaceSystemDisk();

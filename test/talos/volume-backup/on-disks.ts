@@ -1,0 +1,99 @@
+/** The data disk of the machine on disks dies, and a blank one takes its place. */
+import { join } from 'node:path';
+import { expect } from 'vitest';
+import { publishImages } from '../cluster/images.ts';
+import { VM } from '../cluster/site.ts';
+import type { Lab } from '../lab/lab.ts';
+import type { Scenario } from '../lab/scenario.ts';
+import { runStages } from '../lab/stages.ts';
+import { editVm, ON_DATA_DISK, WITH_VM } from '../lab/vm.ts';
+import { smallResticImage } from './images.ts';
+import { prepareVolumeBackup, runNightlyJob } from './site.ts';
+
+const BOOT_MS = 12 * 60_000;
+const metadata = { name: 'diary', namespace: 'default' };
+
+export const vmVolumeBackup: Scenario = {
+  name: 'vm-volume-backup',
+  title: 'the files of a PVC come back on a new data disk',
+  on: WITH_VM,
+  isRealOnly: true,
+  makesFaults: true,
+  minutes: 45,
+  run: (lab) => runStages(lab, { installOnDisk, replaceDisk, restoreOnDisk }, {}, logState),
+};
+
+async function installOnDisk(lab: Lab): Promise<void> {
+  const keys = await prepareVolumeBackup(lab.real);
+  publishImages(join(lab.folder, 'registry'), [await smallResticImage()]);
+  lab.edit((file) => {
+    Object.assign(file, keys);
+    Object.assign(file.nodes['cp-1'] ?? {}, { features: { 'local-path': false } });
+  });
+  editVm(lab, { 'local-path-provisioner': ON_DATA_DISK }, 'volumes');
+  await lab.ichor('apply --yes');
+
+  await startDiary(lab);
+  await lab.eventually(async () => lab.writeFile('diary.sum', await diarySum(lab)), BOOT_MS);
+  expect(await runNightlyJob(lab.real, VM.name)).toBe(true);
+}
+
+async function replaceDisk(lab: Lab): Promise<void> {
+  await lab.real.vm.replaceDataDisk();
+  await lab.machines.start(VM.name);
+
+  await lab.eventually(async () => expect(await diarySum(lab)).not.toBe(lab.readFile('diary.sum')), BOOT_MS);
+}
+
+async function restoreOnDisk(lab: Lab): Promise<void> {
+  const said = (await lab.ichor('apply --yes --output text')).text.replaceAll(/\s+/g, ' ');
+  const [command = ''] = /restore --volumes default\/diary --history [0-9a-f]{8}/.exec(said) ?? [];
+  expect(command, said).not.toBe('');
+
+  await lab.ichor(`${command} --yes --confirm erase:pvc/default/diary --output text`);
+
+  expect(await diarySum(lab)).toBe(lab.readFile('diary.sum'));
+}
+
+/** It writes a random file unless there is one. */
+async function startDiary({ witness }: Lab): Promise<void> {
+  const script = '[ -e /data/diary ] || head -c 1000000 /dev/urandom >/data/diary; sync; sleep 2147483647';
+  const labels = { app: 'diary' };
+  const spec = {
+    terminationGracePeriodSeconds: 1,
+    containers: [
+      {
+        name: 'diary',
+        image: 'busybox',
+        command: ['sh', '-c', script],
+        volumeMounts: [{ name: 'data', mountPath: '/data' }],
+      },
+    ],
+    volumes: [{ name: 'data', persistentVolumeClaim: { claimName: metadata.name } }],
+  };
+
+  await witness.put('/api/v1/namespaces/default/persistentvolumeclaims/diary', {
+    apiVersion: 'v1',
+    kind: 'PersistentVolumeClaim',
+    metadata,
+    spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '100Mi' } } },
+  });
+  await witness.put('/apis/apps/v1/namespaces/default/deployments/diary', {
+    apiVersion: 'apps/v1',
+    kind: 'Deployment',
+    metadata,
+    spec: { selector: { matchLabels: labels }, template: { metadata: { labels }, spec } },
+  });
+}
+
+/** As the application sees it. */
+function diarySum(lab: Lab): Promise<string> {
+  const script = '[ "$(stat -c %s /data/diary)" = 1000000 ] && sha256sum /data/diary';
+
+  return lab.real.output('timeout', '60', 'kubectl', 'exec', 'deployment/diary', '--', 'sh', '-c', script);
+}
+
+async function logState(lab: Lab): Promise<void> {
+  for (const words of ['get pods -A -o wide', 'get events -A'])
+    lab.log(await lab.real.output('kubectl', ...words.split(' ')).catch(String));
+}
