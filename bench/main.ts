@@ -15,6 +15,8 @@ import { benchTalosBringUp } from './talos-bring-up.ts';
 import { benchBinary } from './binary.ts';
 import { benchTalosDaily } from './talos-daily.ts';
 import { benchTalosUpgrade } from './talos-upgrade.ts';
+import { benchVolumeMemory } from './volume-memory.ts';
+import { benchVolumeRestore } from './volume-restore.ts';
 import { benchHistory } from './history.ts';
 
 const BENCHES: Readonly<Record<string, () => Promise<readonly BenchResult[]>>> = {
@@ -33,6 +35,8 @@ const BENCHES: Readonly<Record<string, () => Promise<readonly BenchResult[]>>> =
   'talos-daily': benchTalosDaily,
   'dead-node': benchDeadNode,
   'talos-upgrade': benchTalosUpgrade,
+  'talos-volumes': benchVolumeRestore,
+  'volume-memory': benchVolumeMemory,
 };
 
 const names = process.argv.slice(2).filter((word) => !word.startsWith('--'));
