@@ -8,8 +8,9 @@ import { asUnreachable } from '../unreachable.ts';
 const WAIT = 'Wait for the machine to boot. If its USB drive or ISO is still attached, remove it and reboot.';
 const REMEDY = `${WAIT} A worker must reach port 50001 of a control plane. If that port is reachable, read the node's console.`;
 
+/** Kubernetes keeps a Node Ready for 50 seconds after its machine has stopped. */
 const WITHOUT_CERTIFICATE =
-  "The Node is Ready, so the machine has booted. It must reach port 50001 of a control plane. If that port is reachable, check the node's clock on its console.";
+  "The Node is Ready. If the machine has just restarted, look again in a minute. Otherwise it must reach port 50001 of a control plane. If that port is reachable, check the node's clock on its console.";
 
 /** Nodes with this fault share one remedy, so it mentions workers if any of them is unreachable. */
 function remedyFor({ nodes, kubernetes }: Evidence): string {
