@@ -1,4 +1,6 @@
 // Lint rules of this repository that Oxlint does not have.
+import { noPackedDeclarations } from './packed-declarations.js';
+import { paragraphs } from './paragraphs.js';
 import { noSettingStrings } from './setting-strings.js';
 
 const message = 'Take a Clock as an argument, or use wallClock or timeoutSignal of src/base/system.ts.';
@@ -50,7 +52,9 @@ export default {
   meta: { name: 'ichor' },
   rules: {
     'no-bare-clock': noBareClock,
+    'no-packed-declarations': noPackedDeclarations,
     'no-setting-strings': noSettingStrings,
     'no-unredacted-output': noUnredactedOutput,
+    paragraphs,
   },
 };
