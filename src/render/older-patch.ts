@@ -44,6 +44,14 @@ interface MigratedPatch {
   readonly hasControlPlaneDocuments: boolean;
 }
 
+/** The node for which a patch is converted. */
+interface Target extends Pick<NodeSpec, 'role' | 'patches'> {
+  /** The documents to which the patch is applied. */
+  readonly baseDocuments: readonly ConfigDocument[];
+  /** The kinds of those documents. */
+  readonly present: readonly string[];
+}
+
 export class OlderPatches {
   readonly #talos: string;
   readonly #context: WriteContext;
@@ -73,7 +81,8 @@ export class OlderPatches {
     if (patch === undefined || patch.text === '') return undefined;
     if (!isAtLeastMinor(this.#context.minor, FIRST_DOCUMENT_MINOR)) return patch.text;
     const hasFields = patchedValues({ patches: [patch] }).some(({ kind }) => kind === 'v1alpha1');
-    const text = hasFields ? this.#convert(patch, { role, patches }, baseDocuments, options) : patch.text;
+    const present = baseDocuments.map(({ documentKind }) => documentKind);
+    const text = hasFields ? this.#convert(patch, { role, patches, baseDocuments, present }, options) : patch.text;
     // A worker ignores the legacy API server fields, but rejects the equivalent documents.
     const isDivided = role === 'worker' && (hasFields || patch.origin.layer.kind !== 'node');
     const { all, controlPlanes } = isDivided ? divideByRole(text) : { all: text, controlPlanes: '' };
@@ -81,58 +90,59 @@ export class OlderPatches {
     return controlPlanes === '' ? text : all;
   }
 
-  #convert(
-    patch: Patch,
-    { role, patches }: Pick<NodeSpec, 'role' | 'patches'>,
-    baseDocuments: readonly ConfigDocument[],
-    { asDocument, onLoss }: Conversion,
-  ): string {
-    const text = adaptLegacyFields(patch.text, baseDocuments, this.#context);
-    // A deletion in any patch signals that the user wants to keep the legacy fields wherever Talos accepts them.
-    const hasDeletions = deletesAnything({ patches });
-    const deleted = deletedKinds({ patches });
-    const { fields, losses } = this.#read(text, []);
-    const lossy = losses.map(({ path }) => path).filter((path) => PARTLY_MIGRATED_FIELDS.includes(path));
-    const present = baseDocuments.map(({ documentKind }) => documentKind);
-    const isTargetKept = ({ kinds }: MovedField): boolean => !kinds.some((kind) => deleted.includes(kind));
-    const isReplaced = (field: MovedField): boolean =>
-      isTargetKept(field) && field.kinds.some((kind) => kind.startsWith('Kube') && present.includes(kind));
-    const isMigratedWhole = (written: string): boolean => {
-      if (hasDeletions) return false;
-      const whole = this.#read(written, []);
-      return whole.fields.some(isReplaced) || (role === 'worker' && whole.hasControlPlaneDocuments);
-    };
-    // Other fields are migrated one by one, and only if a document in the config or in a fully migrated patch excludes or overrides them.
-    const migratedOthers = once(() => patches.filter((other) => other !== patch && isMigratedWhole(other.text)));
-    const patchedKinds = (): readonly string[] =>
-      [patch, ...migratedOthers()].flatMap((other) =>
-        isMigratedWhole(other.text) ? this.#read(other.text, []).fields.flatMap(({ kinds }) => kinds) : [],
-      );
-    const isOverridden = ({ path }: MovedField): boolean =>
-      migratedOthers().some((other) => isShadowed(path, patch, other, patches.indexOf(other) > patches.indexOf(patch)));
-    const isRefused = (field: MovedField): boolean =>
-      isTargetKept(field) &&
-      !lossy.includes(field.path) &&
-      [...present, ...patchedKinds()].some((kind) => excludesField(kind, field.path));
-    const isWhole = isMigratedWhole(text);
-    // Talos sends `extraManifestHeaders` only for the manifests of the old field.
-    const isMigrated = ({ path }: MovedField): boolean =>
-      isWhole &&
-      !(
-        matchSettings('cluster.extraManifests').is(legacyField(path)) && patchesKey({ patches }, 'extraManifestHeaders')
-      );
-    const unmigrated = fields
-      .filter((one) => !(asDocument?.(one) ?? [isMigrated, isReplaced, isRefused, isOverridden].some((is) => is(one))))
-      .map(({ path }) => path);
-    if (unmigrated.length === fields.length) return text;
-    const migrated = this.#read(text, unmigrated);
+  #convert(patch: Patch, target: Target, { asDocument, onLoss }: Conversion): string {
+    const text = adaptLegacyFields(patch.text, target.baseDocuments, this.#context);
+    const { fields } = this.#migrate(text, []);
+    const needsMigration = this.#migrationRule(patch, text, target);
+    const kept = fields.filter((field) => !(asDocument?.(field) ?? needsMigration(field))).map(({ path }) => path);
+    if (kept.length === fields.length) return text;
+
+    const migrated = this.#migrate(text, kept);
     // A worker ignores the fields of the control plane.
     for (const loss of migrated.losses)
-      if (role === 'controlplane' || !API_SERVER.has(legacyField(loss.path))) onLoss?.(loss);
+      if (target.role === 'controlplane' || !API_SERVER.has(legacyField(loss.path))) onLoss?.(loss);
+
     return migrated.text;
   }
 
-  #read(text: string, except: readonly string[]): MigratedPatch {
+  /**
+   * Returns the test of whether a field of the patch must become a document. Unless the whole patch is migrated, that is only so if a document
+   * in the config, or in a patch that is migrated whole, replaces, excludes or overrides the field.
+   */
+  #migrationRule(patch: Patch, text: string, target: Target): (field: MovedField) => boolean {
+    const { patches } = target;
+    const isWhole = this.#isMigratedWhole(text, target);
+    const lossyPaths = this.#migrate(text, [])
+      .losses.map(({ path }) => path)
+      .filter((path) => PARTLY_MIGRATED_FIELDS.includes(path));
+    const wholePatches = once(() => patches.filter((other) => this.#isMigratedWhole(other.text, target)));
+
+    const isExcluded = ({ path }: MovedField): boolean => {
+      const added = wholePatches().flatMap((other) => this.#migrate(other.text, []).fields);
+      return [...target.present, ...added.flatMap(({ kinds }) => kinds)].some((kind) => excludesField(kind, path));
+    };
+    const isOverridden = ({ path }: MovedField): boolean =>
+      wholePatches().some(
+        (other) => other !== patch && isShadowed(path, patch, other, patches.indexOf(other) > patches.indexOf(patch)),
+      );
+
+    return (field) =>
+      (isWhole && !needsLegacyHeaders(field, target)) ||
+      isReplaced(field, target) ||
+      (!isDocumentDeleted(field, target) && !lossyPaths.includes(field.path) && isExcluded(field)) ||
+      isOverridden(field);
+  }
+
+  #isMigratedWhole(text: string, target: Target): boolean {
+    // A deletion in any patch signals that the user wants to keep the legacy fields wherever Talos accepts them.
+    if (deletesAnything(target)) return false;
+
+    const { fields, hasControlPlaneDocuments } = this.#migrate(text, []);
+    return fields.some((field) => isReplaced(field, target)) || (target.role === 'worker' && hasControlPlaneDocuments);
+  }
+
+  /** Migrates all fields but those at the paths in `except`. The result is cached, since many nodes share a patch. */
+  #migrate(text: string, except: readonly string[]): MigratedPatch {
     const key = `${except.join(' ')}\n${text}`;
     const known = this.#known.get(key);
     if (known !== undefined) return known;
@@ -140,6 +150,22 @@ export class OlderPatches {
     this.#known.set(key, migration);
     return migration;
   }
+}
+
+/** True if the config has a Kubernetes document that takes the field's place, and no patch deletes it. */
+function isReplaced(field: MovedField, target: Target): boolean {
+  const hasDocument = field.kinds.some((kind) => kind.startsWith('Kube') && target.present.includes(kind));
+  return hasDocument && !isDocumentDeleted(field, target);
+}
+
+function isDocumentDeleted({ kinds }: MovedField, target: Target): boolean {
+  const deleted = deletedKinds(target);
+  return kinds.some((kind) => deleted.includes(kind));
+}
+
+/** Talos sends `extraManifestHeaders` only for the manifests of the old field. */
+function needsLegacyHeaders({ path }: MovedField, target: Target): boolean {
+  return matchSettings('cluster.extraManifests').is(legacyField(path)) && patchesKey(target, 'extraManifestHeaders');
 }
 
 function migratePatch(text: string, talos: string, except: readonly string[]): MigratedPatch {

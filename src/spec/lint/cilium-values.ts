@@ -96,58 +96,92 @@ export function namesApiAddress(values: Fields): boolean {
     .some((address) => address !== '' && !/localhost|127\.0\.0\.1/.test(String(address)));
 }
 
-function apiAddressProblems({ cluster, kubernetes, values }: ValuesContext): OptionalProblems {
-  const own = !kubernetes.kubeProxy && cluster.network.kubePrism.enabled ? cluster.network.kubePrism.port : undefined;
-  const host = String(values['k8sServiceHost'] ?? (own === undefined ? '' : 'localhost'));
-  const port = Number(values['k8sServicePort'] ?? own);
-  const hint = kubernetes.kubePrism
-    ? `Use KubePrism, which answers on every node: \`k8sServiceHost: localhost\` and \`k8sServicePort: ${kubernetes.kubePrismPort}\`.`
-    : 'Switch `network.kubePrism` on, or write the host and port of `endpoint`.';
-  const addressProblem = (predicate: string, value = 'k8sServiceHost'): OptionalProblems => [
-    badValueProblem(value, predicate, hint),
-  ];
+/** The address at which Cilium's agents look for the Kubernetes API. The host is empty and the port is NaN if nothing sets them. */
+interface ApiAddress {
+  readonly host: string;
+  readonly port: number;
+}
+
+function apiAddressProblems(context: ValuesContext): OptionalProblems {
+  const { kubernetes, values } = context;
+  const { host, port } = agentsApiAddress(context);
+
   if (valueAtDottedPath(values, 'k8sServiceHostRef.name'))
     return [
       host !== '' &&
         badValueProblem('k8sServiceHostRef', 'cannot be combined with `k8sServiceHost`', 'Write `k8sServiceHost: ""`.'),
     ];
   if (host === 'auto' || (host === '' && namesApiAddress(values))) return [];
-  if (host === '' || kubernetes.services.some((range) => isInside(host, range)))
-    return kubernetes.kubeProxy
-      ? []
-      : addressProblem('is not an address that works without kube-proxy, so the agents cannot reach the API');
-  if (Number.isNaN(port)) return addressProblem('is required with `k8sServiceHost`', 'k8sServicePort');
-  if (['localhost', '127.0.0.1'].includes(host)) {
-    const nodeWithoutListener = cluster.nodes.find((node) => {
-      const { kubePrismPort, apiPort } = cluster.configOf(node)?.kubernetes ?? kubernetes;
-      return port !== kubePrismPort && (node.role === 'worker' || port !== apiPort);
-    });
-    return nodeWithoutListener === undefined
-      ? []
-      : addressProblem(
-          `is ${port}, but the API does not answer at localhost:${port} on ${nodeWithoutListener.name}`,
-          'k8sServicePort',
-        );
+
+  if (host === '' || kubernetes.services.some((range) => isInside(host, range))) {
+    const predicate = 'is not an address that works without kube-proxy, so the agents cannot reach the API';
+    return [!kubernetes.kubeProxy && badValueProblem('k8sServiceHost', predicate, apiAddressHint(context))];
   }
+
+  if (Number.isNaN(port)) return [badPortProblem(context, 'is required with `k8sServiceHost`')];
+
+  const isLocal = host === 'localhost' || host === '127.0.0.1';
+  return [isLocal ? localPortProblem(context, port) : remoteAddressProblem(context, { host, port })];
+}
+
+/** Without kube-proxy, Ichor points the agents at KubePrism unless the values say otherwise. */
+function agentsApiAddress({ cluster, kubernetes, values }: ValuesContext): ApiAddress {
+  const { kubePrism } = cluster.network;
+  const defaultPort = !kubernetes.kubeProxy && kubePrism.enabled ? kubePrism.port : undefined;
+
+  return {
+    host: String(values['k8sServiceHost'] ?? (defaultPort === undefined ? '' : 'localhost')),
+    port: Number(values['k8sServicePort'] ?? defaultPort),
+  };
+}
+
+/** KubePrism listens on every node, but the API server only on control planes. */
+function localPortProblem(context: ValuesContext, port: number): ValuesProblem | false {
+  const { cluster, kubernetes } = context;
+  const nodeWithoutListener = cluster.nodes.find((node) => {
+    const { kubePrismPort, apiPort } = cluster.configOf(node)?.kubernetes ?? kubernetes;
+    return port !== kubePrismPort && (node.role === 'worker' || port !== apiPort);
+  });
+  if (nodeWithoutListener === undefined) return false;
+
+  return badPortProblem(
+    context,
+    `is ${port}, but the API does not answer at localhost:${port} on ${nodeWithoutListener.name}`,
+  );
+}
+
+function remoteAddressProblem(context: ValuesContext, { host, port }: ApiAddress): ValuesProblem | false {
+  const { cluster, kubernetes, values } = context;
   const planes = controlPlanes(cluster);
   const isVip = planes.some((node) => cluster.configOf(node)?.vips.includes(host));
   const plane = planes.find((node) => wantedIp(node) === host);
   const isDirect = isVip || plane !== undefined;
-  if (isDirect ? port !== kubernetes.apiPort : values['k8sServicePort'] === undefined)
-    return addressProblem(`is ${port}, which is not the port of the API at ${host}`, 'k8sServicePort');
+
+  // A load balancer may listen on any port, but KubePrism's default is not meant for it.
+  const isWrongPort = isDirect ? port !== kubernetes.apiPort : values['k8sServicePort'] === undefined;
+  if (isWrongPort) return badPortProblem(context, `is ${port}, which is not the port of the API at ${host}`);
+  if (!isDirect || planes.length <= 1 || !kubernetes.kubePrism) return false;
+
   const risk = isVip
     ? 'the VIP, so every agent loses the API while the VIP moves or has no owner'
     : `${plane?.name}, so every agent loses the API while that node is down`;
-  return [
-    isDirect &&
-      planes.length > 1 &&
-      kubernetes.kubePrism && {
-        ...byRule('cilium-api-address'),
-        value: 'k8sServiceHost',
-        message: `\`k8sServiceHost\` is ${risk}`,
-        hint,
-      },
-  ];
+
+  return {
+    ...byRule('cilium-api-address'),
+    value: 'k8sServiceHost',
+    message: `\`k8sServiceHost\` is ${risk}`,
+    hint: apiAddressHint(context),
+  };
+}
+
+function badPortProblem(context: ValuesContext, predicate: string): ValuesProblem {
+  return badValueProblem('k8sServicePort', predicate, apiAddressHint(context));
+}
+
+function apiAddressHint({ kubernetes }: ValuesContext): string {
+  return kubernetes.kubePrism
+    ? `Use KubePrism, which answers on every node: \`k8sServiceHost: localhost\` and \`k8sServicePort: ${kubernetes.kubePrismPort}\`.`
+    : 'Switch `network.kubePrism` on, or write the host and port of `endpoint`.';
 }
 
 function talosCompatibilityProblems({ values }: ValuesContext): OptionalProblems {

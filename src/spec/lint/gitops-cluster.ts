@@ -10,69 +10,121 @@ import { mayHaveUnknownWorkloads } from '../../catalog/manifest-urls.ts';
 import type { EffectiveKubernetes } from '../../talos/effective/kubernetes.ts';
 import { gitOpsRelease } from '../bootstrap/roles.ts';
 import { clusterDnsOf, isInServiceRange, type ClusterDns } from '../cluster-dns.ts';
+import type { Fields } from '../../base/record.ts';
 
 export const gitOpsClusterRule: ConfigRule = { name: 'the GitOps tool can work in this cluster', check };
+
+/** The GitOps tool that the cluster file asks for. */
+interface Tool {
+  readonly title: 'Flux' | 'Argo CD';
+  /** True if the tool is installed from its published manifests, whose content this rule knows. */
+  readonly isPublished: boolean;
+  /** Without a repository nothing is synced, so the install succeeds in spite of most problems. */
+  readonly syncs: boolean;
+}
+
+interface Problem {
+  readonly message: string;
+  readonly hint: string;
+  readonly certain?: Certainty;
+}
 
 function check(cluster: ConfiguredCluster): readonly Finding[] {
   const { argocd, flux } = gitOpsOf(cluster);
   const wants = flux ?? argocd;
   if (wants === undefined) return [];
-  const [key, tool] = flux === undefined ? ['argocd', 'Argo CD'] : ['flux', 'Flux'];
-  const findings: Finding[] = [];
-  const warn = (message: string, hint: string, certain?: Certainty | false): void =>
-    void findings.push(
-      findingAt(cluster, { ...byRule('gitops-cluster'), addon: 'gitops', message, hint, ...(certain && { certain }) }, [
-        'gitops',
-        key,
-      ]),
-    );
-  const [plane] = controlPlanes(cluster);
-  const kubernetes = plane && cluster.configOf(plane)?.kubernetes;
+
+  const tool: Tool = {
+    title: flux === undefined ? 'Argo CD' : 'Flux',
+    isPublished: wants.manifests === undefined && gitOpsRelease(cluster) === undefined,
+    syncs: wants.repo !== undefined,
+  };
+  const problems = [
+    fluxDomainProblem(cluster, tool),
+    fluxRevisionProblem(flux?.revision, tool),
+    dnsProblem(cluster, tool),
+    schedulingProblem(cluster, tool, argocd?.values),
+  ];
+  const path = ['gitops', flux === undefined ? 'argocd' : 'flux'];
+
+  return problems
+    .filter((problem) => problem !== undefined)
+    .map((problem) => findingAt(cluster, { ...byRule('gitops-cluster'), addon: 'gitops', ...problem }, path));
+}
+
+function fluxDomainProblem(cluster: ConfiguredCluster, { title, isPublished, syncs }: Tool): Problem | undefined {
+  const kubernetes = controlPlaneKubernetes(cluster);
   const { domain } = kubernetes ?? cluster.network;
-  const isPublished = wants.manifests === undefined && gitOpsRelease(cluster) === undefined;
-  // Without a repository nothing is synced, so the install succeeds.
-  const syncs = wants.repo !== undefined;
-  if (flux !== undefined && isPublished && domain !== 'cluster.local')
-    warn(
-      `Flux's published manifest addresses its services under cluster.local, but this cluster's domain is ${domain}: no controller can fetch a source`,
-      `Save the output of \`flux install --export --cluster-domain ${domain}\` to a file, and list it in \`gitops.flux.manifests\`.`,
-      syncs && kubernetes?.coreDns === true && 'in-new-cluster',
-    );
-  if (/^(?:HEAD|refs\/.*|[0-9a-f]{40})$/.test(flux?.revision ?? ''))
-    warn(
-      `Flux treats \`revision\` as a branch name, but ${flux?.revision} is not a branch`,
-      'Name a branch, such as main.',
-      syncs && 'always',
-    );
-  // A plan renders the chain's releases, and looks for a DNS server in them.
+  if (title !== 'Flux' || !isPublished || domain === 'cluster.local') return undefined;
+
+  return {
+    message: `Flux's published manifest addresses its services under cluster.local, but this cluster's domain is ${domain}: no controller can fetch a source`,
+    hint: `Save the output of \`flux install --export --cluster-domain ${domain}\` to a file, and list it in \`gitops.flux.manifests\`.`,
+    ...(syncs && kubernetes?.coreDns === true && { certain: 'in-new-cluster' }),
+  };
+}
+
+function fluxRevisionProblem(revision: string | undefined, { syncs }: Tool): Problem | undefined {
+  if (!/^(?:HEAD|refs\/.*|[0-9a-f]{40})$/.test(revision ?? '')) return undefined;
+
+  return {
+    message: `Flux treats \`revision\` as a branch name, but ${revision} is not a branch`,
+    hint: 'Name a branch, such as main.',
+    ...(syncs && { certain: 'always' }),
+  };
+}
+
+function dnsProblem(cluster: ConfiguredCluster, { title, isPublished, syncs }: Tool): Problem | undefined {
+  const kubernetes = controlPlaneKubernetes(cluster);
+  // If there are bootstrap releases, the plan renders them and looks for a DNS server in them.
   const hasReleases = (cluster.bootstrap?.releases.length ?? 0) > 0 || cluster.bootstrap?.unreadable !== undefined;
+  if (kubernetes === undefined || hasReleases) return undefined;
+
   const dns = clusterDnsOf(
     kubernetes,
     cluster.nodes.flatMap((node) => cluster.configOf(node)?.kubernetes ?? []),
   );
-  if (kubernetes !== undefined && !hasReleases && lacksDns(kubernetes, dns))
-    warn(
-      `${kubernetes.coreDns ? `no Service has ${dns.addresses.join(', ')}, the kubelet's \`clusterDNS\`` : 'CoreDNS is switched off'}, and ${tool} needs the cluster's DNS before it can install anything from Git`,
-      `${kubernetes.coreDns ? 'Remove `clusterDNS`' : 'Leave CoreDNS on'}, or add your own DNS chart to \`bootstrap.releases\`.`,
-      syncs && isPublished && !mayBringDns(cluster, kubernetes) && 'without-dns',
-    );
-  const values = argocd?.values ?? {};
-  if (!isPublished || JSON.stringify(values).includes('"tolerations"')) return findings;
+  if (!lacksDns(kubernetes, dns)) return undefined;
+
+  const { cause, remedy } = kubernetes.coreDns
+    ? {
+        cause: `no Service has ${dns.addresses.join(', ')}, the kubelet's \`clusterDNS\``,
+        remedy: 'Remove `clusterDNS`',
+      }
+    : { cause: 'CoreDNS is switched off', remedy: 'Leave CoreDNS on' };
+
+  return {
+    message: `${cause}, and ${title} needs the cluster's DNS before it can install anything from Git`,
+    hint: `${remedy}, or add your own DNS chart to \`bootstrap.releases\`.`,
+    ...(syncs && isPublished && !mayBringDns(cluster, kubernetes) && { certain: 'without-dns' }),
+  };
+}
+
+function schedulingProblem(cluster: ConfiguredCluster, tool: Tool, values: Fields = {}): Problem | undefined {
+  if (!tool.isPublished || JSON.stringify(values).includes('"tolerations"')) return undefined;
+
   const schedulableCount = cluster.nodes.filter((node) => isSchedulable(cluster, node)).length;
+  if (schedulableCount === 0)
+    return {
+      message: `every node has a taint, and the pods of ${tool.title} tolerate none: they stay Pending`,
+      hint: 'Add a worker without taints, or write `scheduling: true`.',
+      certain: 'in-new-cluster',
+    };
+
   const redis = mapAt(values, 'redis-ha');
   const replicas = Number(redis['replicas'] ?? 3);
-  if (schedulableCount === 0)
-    warn(
-      `every node has a taint, and the pods of ${tool} tolerate none: they stay Pending`,
-      'Add a worker without taints, or write `scheduling: true`.',
-      'in-new-cluster',
-    );
-  else if (redis['enabled'] === true && valueAt(redis, 'hardAntiAffinity') !== false && schedulableCount < replicas)
-    warn(
-      `\`redis-ha\` runs ${replicas} pods on separate nodes, but only ${schedulableCount} of the nodes can run them: the others stay Pending`,
-      'Leave `redis-ha` off, or add nodes.',
-    );
-  return findings;
+  if (redis['enabled'] === true && valueAt(redis, 'hardAntiAffinity') !== false && schedulableCount < replicas)
+    return {
+      message: `\`redis-ha\` runs ${replicas} pods on separate nodes, but only ${schedulableCount} of the nodes can run them: the others stay Pending`,
+      hint: 'Leave `redis-ha` off, or add nodes.',
+    };
+
+  return undefined;
+}
+
+function controlPlaneKubernetes(cluster: ConfiguredCluster): EffectiveKubernetes | undefined {
+  const [plane] = controlPlanes(cluster);
+  return plane && cluster.configOf(plane)?.kubernetes;
 }
 
 /** Matches the URL or the text of a manifest that runs a DNS server. */

@@ -48,12 +48,9 @@ function onEachNode(cluster: ConfiguredCluster, check: NodeCheck): readonly Find
   });
 }
 
-function findingAtLink(
-  cluster: LintedCluster,
-  node: NodeSpec,
-  link: EffectiveLink,
-  problem: Omit<Finding, 'where' | 'frame' | 'node'>,
-): Finding {
+type LinkProblem = Omit<Finding, 'where' | 'frame' | 'node'>;
+
+function findingAtLink(cluster: LintedCluster, node: NodeSpec, link: EffectiveLink, problem: LinkProblem): Finding {
   const where = linkSourcePosition(cluster, node, link);
   return { ...problem, node: node.name, ...(where && { where }) };
 }
@@ -94,56 +91,83 @@ function checkStaticBesideDhcp(
 
 /** Reports links that are configured with neither an address nor DHCP. Configuring a link at all turns off its default DHCP. */
 function checkBareLinks(cluster: ConfiguredCluster, node: NodeSpec, config: EffectiveConfig): readonly Finding[] {
-  const { links } = config;
-  const reached = links.filter((link) => !link.isVirtual && (link.dhcp || link.addresses.length > 0));
-  const hasBootAddress =
+  const hasOtherAddress = hasBootAddress(cluster, node) || config.links.some(getsAddress);
+
+  return config.links
+    .filter((link) => isBare(link, config))
+    .map((link) => {
+      const problem =
+        node.platform === 'metal'
+          ? bareLinkProblem(node, link, { hasOtherAddress, proviso: addressProviso(node, link, config) })
+          : platformAddressProblem(node, link);
+
+      return findingAtLink(cluster, node, link, problem);
+    });
+}
+
+function getsAddress({ dhcp, addresses }: EffectiveLink): boolean {
+  return dhcp || addresses.length > 0;
+}
+
+/** True if a kernel argument or the network config in META gives the node an address. */
+function hasBootAddress(cluster: ConfiguredCluster, node: NodeSpec): boolean {
+  return (
     kernelArgumentsOf(cluster, node).some((argument) => argument.startsWith('ip=')) ||
-    node.meta?.some(({ key }) => key === 10) === true;
-  const isReached = hasBootAddress || links.some((link) => link.dhcp || link.addresses.length > 0);
-  return links.flatMap((link) => {
-    // A link selected by name may be the same card as another link selected by MAC.
-    const possibleAlias = reached.find(({ selector }) => link.selector.kind === 'name' && selector.kind !== 'name');
-    const unless =
-      possibleAlias !== undefined
-        ? `, unless it is ${describeLink(possibleAlias.selector, 'the card')}, which has an address`
-        : hasPlatformNetwork(node)
-          ? ', unless META or a kernel argument gives it an address'
-          : undefined;
-    const isBare = !link.dhcp && link.addresses.length === 0 && !link.isVirtual;
-    const what = [link.vips.length > 0 ? 'a VIP' : '', link.mtu === undefined ? '' : 'an MTU']
-      .filter((text) => text !== '')
-      .join(' and ');
-    // A card needs no address if one of its VLANs has one.
-    const isUnderVlan = links.some(
-      ({ parent, dhcp, addresses }) =>
-        parent !== undefined &&
-        (dhcp || addresses.length > 0) &&
-        (link.names.includes(parent) || (parent === '' && link.names.length === 0)),
-    );
-    if (!isBare || what === '' || isUnderVlan) return [];
-    if (link.vips.length === 0 && isPort(link, config)) return [];
-    // Trunks and spare cards have an MTU and need no address.
-    const isSecondary = isReached && link.vips.length === 0;
-    if (node.platform !== 'metal')
-      return findingAtLink(cluster, node, link, {
-        ...byRule('address-from-platform'),
-        message: `${describeLink(link.selector)} of \`${node.name}\` has ${what}, and leaves its address to the platform (${node.platform})`,
-        hint: 'If the platform’s network data (cloud-init) does not cover that link, add `dhcp: true` or an address to the entry.',
-      });
-    const severity = unless !== undefined || isReached ? 'warning' : 'error';
-    const effect = `the entry switches default DHCP off${isReached ? ' on that link' : ', and the node loses its network connection'}`;
-    const message = `${describeLink(link.selector)} of \`${node.name}\` has ${what}, but neither an address nor DHCP${unless ?? `: ${effect}`}`;
-    return [
-      findingAtLink(cluster, node, link, {
-        severity: isSecondary ? 'notice' : severity,
-        rule: 'link-without-address',
-        message,
-        hint: isSecondary
-          ? 'A trunk or a port needs none. Otherwise add `dhcp: true` or an address to that entry.'
-          : 'Add `dhcp: true` or an address to that entry; a VIP belongs in `network.vip`.',
-      }),
-    ];
-  });
+    node.meta?.some(({ key }) => key === 10) === true
+  );
+}
+
+/** True for a card that has a VIP or an MTU, but no address. A card needs none if one of its VLANs has one, or if it is a port without a VIP. */
+function isBare(link: EffectiveLink, config: EffectiveConfig): boolean {
+  if (link.isVirtual || getsAddress(link)) return false;
+
+  const isParentOf = ({ parent }: EffectiveLink): boolean =>
+    parent !== undefined && (link.names.includes(parent) || (parent === '' && link.names.length === 0));
+  if (config.links.filter(getsAddress).some(isParentOf)) return false;
+
+  return link.vips.length > 0 || (link.mtu !== undefined && !isPort(link, config));
+}
+
+/** Returns a clause that says how the link may have an address after all. */
+function addressProviso(node: NodeSpec, link: EffectiveLink, { links }: EffectiveConfig): string | undefined {
+  // A link selected by name may be the same card as another link selected by MAC.
+  const alias = links.find((other) => !other.isVirtual && getsAddress(other) && other.selector.kind !== 'name');
+  if (link.selector.kind === 'name' && alias !== undefined)
+    return `, unless it is ${describeLink(alias.selector, 'the card')}, which has an address`;
+
+  return hasPlatformNetwork(node) ? ', unless META or a kernel argument gives it an address' : undefined;
+}
+
+function bareLinkProblem(
+  node: NodeSpec,
+  link: EffectiveLink,
+  { hasOtherAddress, proviso }: { readonly hasOtherAddress: boolean; readonly proviso: string | undefined },
+): LinkProblem {
+  const rule = 'link-without-address';
+  const effect = `the entry switches default DHCP off${hasOtherAddress ? ' on that link' : ', and the node loses its network connection'}`;
+  const message = `${describeBareLink(node, link)}, but neither an address nor DHCP${proviso ?? `: ${effect}`}`;
+
+  // Trunks and spare cards have an MTU and need no address.
+  if (hasOtherAddress && link.vips.length === 0) {
+    const hint = 'A trunk or a port needs none. Otherwise add `dhcp: true` or an address to that entry.';
+    return { severity: 'notice', rule, message, hint };
+  }
+
+  const hint = 'Add `dhcp: true` or an address to that entry; a VIP belongs in `network.vip`.';
+  return { severity: hasOtherAddress || proviso !== undefined ? 'warning' : 'error', rule, message, hint };
+}
+
+function platformAddressProblem(node: NodeSpec, link: EffectiveLink): LinkProblem {
+  return {
+    ...byRule('address-from-platform'),
+    message: `${describeBareLink(node, link)}, and leaves its address to the platform (${node.platform})`,
+    hint: 'If the platform’s network data (cloud-init) does not cover that link, add `dhcp: true` or an address to the entry.',
+  };
+}
+
+function describeBareLink(node: NodeSpec, { selector, vips, mtu }: EffectiveLink): string {
+  const settings = [...(vips.length > 0 ? ['a VIP'] : []), ...(mtu === undefined ? [] : ['an MTU'])];
+  return `${describeLink(selector)} of \`${node.name}\` has ${settings.join(' and ')}`;
 }
 
 /** True if a bond or a bridge takes the link. */

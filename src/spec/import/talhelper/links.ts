@@ -35,60 +35,80 @@ export interface NetworkDraft {
   readonly vip?: string;
 }
 
+/** `address` is the IP address or the host name at which talhelper reaches the node. */
 export function networkDraft(project: Project, node: ProjectNode, address: string, clusterVip?: string): NetworkDraft {
-  const isIp = parseIp(address) !== undefined;
-  const isDocumented = hasNetworkDocuments(parseContract(project.talos));
-  const devices = isDocumented
-    ? namedDevices(node.values['networkInterfaces'])
-    : legacyDevices(node.values['networkInterfaces']);
+  const usesDocuments = hasNetworkDocuments(parseContract(project.talos));
+  const devices = (usesDocuments ? namedDevices : legacyDevices)(node.values['networkInterfaces']);
   const primary = findPrimaryDevice(devices, address);
-  const reserved = isIp ? { reserved: address } : 'dhcp';
+
+  // The node has no physical link configured, but any WireGuard tunnels must still be imported.
   if (primary === undefined) {
-    // The node has no physical link configured, but any WireGuard tunnels must still be imported.
-    const tunnels = isDocumented ? devices.flatMap(devicePatches) : interfacesPatch(node, 'tunnels');
-    // If a patch has a link document, default DHCP is off. Mark the address `unmanaged`, so that Ichor does not turn DHCP back on.
-    const texts = [...tunnels, ...node.groupPatches, ...node.patches, ...project.patches].map(({ text }) => text);
-    const isPatched = texts.some((text) =>
-      [...text.matchAll(/\bkind"?: *"?(\w+)/g)].some(([, kind = '']) => disablesDefaultDhcp(kind)),
-    );
-    return {
-      values: { address: !isPatched ? reserved : isIp ? { unmanaged: address } : 'unmanaged' },
-      patches: tunnels,
-    };
+    const tunnels = usesDocuments ? devices.flatMap(devicePatches) : interfacesPatch(node, 'tunnels');
+    const hasDefaultDhcp = ![...tunnels, ...node.groupPatches, ...node.patches, ...project.patches].some(turnsDhcpOff);
+
+    return { values: { address: hasDefaultDhcp ? dhcpAddress(address) : unmanagedAddress(address) }, patches: tunnels };
   }
+
   const ownVip = node.isControlPlane ? clusterVip : undefined;
-  if (isDocumented && !configuresLink(primary))
-    return unmanagedDraft(devices, isIp ? { unmanaged: address } : 'unmanaged', ownVip);
-  const form: LinkContext = {
-    isDocumented,
-    address,
-    primary,
-    clusterVip: ownVip,
-    isAlone: devices.length === 1,
-  };
-  const own = [primary.value, ...recordList(primary.value['vlans'])]
+  if (usesDocuments && !configuresLink(primary)) return unmanagedDraft(devices, unmanagedAddress(address), ownVip);
+
+  const isIdentifiable = primary.name !== '' || isMacOnly(primary) || staticAddress(primary, address) !== undefined;
+  if (!usesDocuments && !isIdentifiable) return legacyAsPatch(node, dhcpAddress(address));
+
+  return managedDraft(devices, { usesDocuments, address, primary, clusterVip: ownVip, isAlone: devices.length === 1 });
+}
+
+/** Returns the value of `address` for a node that gets it from DHCP. */
+function dhcpAddress(address: string): unknown {
+  return parseIp(address) === undefined ? 'dhcp' : { reserved: address };
+}
+
+/** Returns the value of `address` with which Ichor configures no link, and so does not turn DHCP back on. */
+function unmanagedAddress(address: string): unknown {
+  return parseIp(address) === undefined ? 'unmanaged' : { unmanaged: address };
+}
+
+/** A patch with a link document turns Talos' default DHCP off. */
+function turnsDhcpOff({ text }: Pick<DraftPatch, 'text'>): boolean {
+  return [...text.matchAll(/\bkind"?: *"?(\w+)/g)].some(([, kind = '']) => disablesDefaultDhcp(kind));
+}
+
+/** Returns the node's address with its prefix length, if the device or one of its VLANs has it as a static address. */
+function staticAddress({ value }: Device, address: string): string | undefined {
+  return [value, ...recordList(value['vlans'])]
     .flatMap((holder) => textList(holder['addresses']))
     .map(withPrefix)
-    .find((text) => text.split('/')[0] === address);
-  const mac = exactMac(primary.selector);
-  const isReachable = form.isDocumented || primary.name !== '' || own !== undefined || isMacOnly(primary);
-  const vip = asText(valueAt(deviceOrVlanWithAddress(primary, address)['vip'], 'ip')) ?? '';
-  if (!isReachable) return legacyAsPatch(node, reserved);
-  const links = devices.flatMap((device) => linkOf(device, form));
+    .find((cidr) => hasIp(cidr, address));
+}
+
+function hasIp(cidr: string, ip: string): boolean {
+  return cidr.split('/')[0] === ip;
+}
+
+/** Converts a network that the cluster file's keys can describe. */
+function managedDraft(devices: readonly Device[], context: LinkContext): NetworkDraft {
+  const { usesDocuments, address, primary } = context;
+  const cidr = staticAddress(primary, address);
   const isOnVlan = isOnVlanOf(primary, address);
-  const gateway = own === undefined || isOnVlan ? undefined : plainGateway(primary);
+  // A link that is selected only by its MAC needs no `link` key, because the MAC already identifies its entry.
+  const namesLink = primary.name !== '' && !isOnVlan && !(usesDocuments && isMacOnly(primary));
+  const vip = configuredVip(deviceOrVlanWithAddress(primary, address));
+
   return {
     values: withoutUnsetKeys({
-      address: own ?? reserved,
-      mac,
-      // Omit the `link` key if the primary link is selected only by MAC, because the MAC already identifies its entry.
-      link: primary.name === '' || isOnVlan || (form.isDocumented && isMacOnly(primary)) ? undefined : primary.name,
-      gateway,
-      links: links.length > 0 ? links : undefined,
+      address: cidr ?? dhcpAddress(address),
+      mac: exactMac(primary.selector),
+      link: namesLink ? primary.name : undefined,
+      gateway: cidr === undefined || isOnVlan ? undefined : plainGateway(primary),
+      links: nonEmpty(devices.flatMap((device) => linkEntries(device, context))),
     }),
-    patches: form.isDocumented ? devices.flatMap(devicePatches) : [],
-    ...(vip !== '' && { vip }),
+    patches: usesDocuments ? devices.flatMap(devicePatches) : [],
+    ...(vip !== undefined && { vip }),
   };
+}
+
+function configuredVip(deviceOrVlan: PlainMap): string | undefined {
+  return asText(valueAt(deviceOrVlan['vip'], 'ip')) || undefined;
 }
 
 /** False if talhelper renders at most an alias and a VIP. An entry under `links` would add a LinkConfig, which turns default DHCP off. */
@@ -106,7 +126,7 @@ function unmanagedDraft(devices: readonly Device[], address: unknown, clusterVip
   const mac = devices.length === 1 && first !== undefined ? exactMac(devices[0]?.selector) : undefined;
   return {
     values: withoutUnsetKeys({ address, mac, link: shared?.['link'] }),
-    patches: documents.filter((one) => one !== shared).map((one) => ({ text: patchYaml(one) })),
+    patches: documents.filter((document) => document !== shared).map((document) => ({ text: patchYaml(document) })),
     ...(vip !== undefined && { vip }),
   };
 }
@@ -122,18 +142,22 @@ function legacyDevices(interfaces: unknown): readonly Device[] {
 }
 
 interface LinkContext {
-  readonly isDocumented: boolean;
+  /** True from Talos 1.12 on, where each link is a config document of its own. */
+  readonly usesDocuments: boolean;
+  /** The node's address. */
   readonly address: string;
+  /** The device that has the node's address, itself or on a VLAN. */
   readonly primary: Device;
+  /** The cluster's VIP, if this node is a control plane. */
   readonly clusterVip: string | undefined;
+  /** True if the node has no other device. */
   readonly isAlone: boolean;
 }
 
 /** Picks, in order of preference: the device with the node's address, the parent of a VLAN with it, the first DHCP device, the first device. */
 function findPrimaryDevice(devices: readonly Device[], address: string): Device | undefined {
   const real = devices.filter(({ value }) => value['wireguard'] === undefined);
-  const carries = (value: PlainMap): boolean =>
-    textList(value['addresses']).some((text) => text.split('/')[0] === address);
+  const carries = (value: PlainMap): boolean => textList(value['addresses']).some((cidr) => hasIp(cidr, address));
   return (
     real.find(({ value }) => carries(value)) ??
     real.find(({ value }) => recordList(value['vlans']).some(carries)) ??
@@ -144,8 +168,7 @@ function findPrimaryDevice(devices: readonly Device[], address: string): Device 
 
 /** Returns the device's VLAN if that has the address, and otherwise the device. */
 function deviceOrVlanWithAddress({ value }: Device, address: string): PlainMap {
-  const carries = (vlan: PlainMap): boolean =>
-    textList(vlan['addresses']).some((text) => text.split('/')[0] === address);
+  const carries = (vlan: PlainMap): boolean => textList(vlan['addresses']).some((cidr) => hasIp(cidr, address));
   return recordList(value['vlans']).find(carries) ?? value;
 }
 
@@ -169,20 +192,20 @@ function interfacesPatch(node: ProjectNode, comment: string): readonly DraftPatc
 }
 
 /** Returns no entry for a node's only link if address, gateway and VIP describe it fully. */
-function linkOf(device: Device, form: LinkContext): readonly PlainMap[] {
+function linkEntries(device: Device, context: LinkContext): readonly PlainMap[] {
   const { value, name, selector } = device;
-  if (form.isDocumented && staysPatch(device)) return [];
-  const isPrimary = device === form.primary;
+  if (context.usesDocuments && staysPatch(device)) return [];
+  const isPrimary = device === context.primary;
   const body = withoutUnsetKeys({
-    ...linkBody(device, form),
-    ...(form.isDocumented ? {} : legacyPassThroughKeys(value)),
+    ...linkBody(device, context),
+    ...(context.usesDocuments ? {} : legacyPassThroughKeys(value)),
   });
-  const isAlias = form.isDocumented && selector !== undefined;
-  const isSimple = isPrimary && form.isAlone && !isAlias && Object.keys(body).length === 0;
+  const isAlias = context.usesDocuments && selector !== undefined;
+  const isSimple = isPrimary && context.isAlone && !isAlias && Object.keys(body).length === 0;
   const canBeImplied = name !== '' || isMacOnly(device);
   if (isSimple && canBeImplied) return [];
   const linkIdentity = name === '' ? (isMacOnly(device) ? { mac: exactMac(selector) } : { selector }) : { name };
-  const found = form.isDocumented ? { selector: importedSelector(device, isPrimary) } : {};
+  const found = context.usesDocuments ? { selector: importedSelector(device, isPrimary) } : {};
   return [withoutUnsetKeys({ ...linkIdentity, ...found, ...body })];
 }
 
@@ -196,40 +219,68 @@ function importedSelector(device: Device, isPrimary: boolean): PlainMap | undefi
   return { hardwareAddr: isPrimary ? 'mac' : mac };
 }
 
-function linkBody(device: Device, form: LinkContext): PlainMap {
-  const { value, name, selector } = device;
-  const isPrimary = device === form.primary && !isOnVlanOf(device, form.address);
+/** Returns the settings of a device's entry under `links`, without those that the keys `address`, `gateway` and `vip` imply. */
+function linkBody(device: Device, context: LinkContext): PlainMap {
+  const { value, name } = device;
+  const { dhcp, addresses, routes, vip } = unimpliedSettings(device, context);
+  const vlans = vlansWithoutClusterVip(device, context);
+  const mtu = Number(value['mtu']);
+  const bond = isRecord(value['bond']) ? value['bond'] : undefined;
+  const bridge = isRecord(value['bridge']) ? value['bridge'] : undefined;
+
+  const legacy = {
+    dhcp,
+    mtu: mtu > 0 ? mtu : undefined,
+    addresses: nonEmpty(addresses),
+    routes: nonEmpty(routes),
+    vip,
+    bond,
+    bridge,
+    vlans: nonEmpty(vlans),
+  };
+  if (!context.usesDocuments) return legacy;
+
+  return {
+    ...legacy,
+    routes: nonEmpty(routes.map(documentRoute)),
+    bond: bond && bondBody(name, bond),
+    bridge: bridge && bridgeBody(bridge),
+    vlans: nonEmpty(vlans.map((vlan) => documentVlan(name, vlan))),
+  };
+}
+
+/** Only the device that itself has the node's address loses any settings: its first address, its plain gateway and the cluster's VIP. */
+function unimpliedSettings(device: Device, { primary, address, clusterVip, usesDocuments }: LinkContext) {
+  const { value } = device;
   const addresses = textList(value['addresses']).map(withPrefix);
-  const isStatic = addresses.some((text) => text.split('/')[0] === form.address);
-  const isFirst = addresses[0]?.split('/')[0] === form.address;
-  const needsAddress = !form.isDocumented && name === '' && !(isMacOnly(device) && selector !== undefined);
-  const dhcp = dhcpOverride(value, { isPrimary, isStatic: isPrimary && isStatic });
-  // If the link also uses DHCP, keep the static address in the entry to show that both are intended.
-  const isImplied = isPrimary && isStatic && isFirst && !needsAddress && dhcp !== true;
-  const listed = isImplied ? addresses.slice(1) : addresses;
   const routes = recordList(value['routes']);
-  const gateway = isPrimary && isStatic ? plainGateway(device) : undefined;
-  const vip = asText(valueAt(value['vip'], 'ip')) ?? '';
-  const holder = deviceOrVlanWithAddress(device, form.address);
-  const vlans = recordList(value['vlans']).map((vlan) =>
-    vlan === holder && valueAt(vlan['vip'], 'ip') === form.clusterVip
-      ? withoutUnsetKeys({ ...vlan, vip: undefined })
-      : vlan,
-  );
+  const vip = configuredVip(value);
+
+  const isPrimary = device === primary && !isOnVlanOf(device, address);
+  const addressIndex = isPrimary ? addresses.findIndex((cidr) => hasIp(cidr, address)) : -1;
+  const isStatic = addressIndex >= 0;
+  const dhcp = dhcpOverride(value, { isPrimary, isStatic });
+
+  // The address stays in the entry if nothing else identifies the link, or to show that it is intended beside DHCP.
+  const isFoundByAddress = !usesDocuments && device.name === '' && !isMacOnly(device);
+  const impliesAddress = addressIndex === 0 && !isFoundByAddress && dhcp !== true;
+  const impliesGateway = isStatic && plainGateway(device) !== undefined;
+
   return {
     dhcp,
-    mtu: Number(value['mtu']) > 0 ? Number(value['mtu']) : undefined,
-    addresses: nonEmpty(listed),
-    routes: nonEmpty(
-      (gateway === undefined ? routes : routes.slice(1)).map((route) =>
-        form.isDocumented ? documentRoute(route) : route,
-      ),
-    ),
-    vip: vip === '' || (isPrimary && vip === form.clusterVip) ? undefined : vip,
-    bond: isRecord(value['bond']) ? (form.isDocumented ? bondBody(name, value['bond']) : value['bond']) : undefined,
-    bridge: isRecord(value['bridge']) ? (form.isDocumented ? bridgeBody(value['bridge']) : value['bridge']) : undefined,
-    vlans: nonEmpty(form.isDocumented ? vlans.map((vlan) => documentVlan(name, vlan)) : vlans),
+    addresses: impliesAddress ? addresses.slice(1) : addresses,
+    routes: impliesGateway ? routes.slice(1) : routes,
+    vip: isPrimary && vip === clusterVip ? undefined : vip,
   };
+}
+
+/** The VLAN that has the node's address gets the cluster's VIP from `network.vip`. */
+function vlansWithoutClusterVip(device: Device, { address, clusterVip }: LinkContext): readonly PlainMap[] {
+  const holder = deviceOrVlanWithAddress(device, address);
+
+  return recordList(device.value['vlans']).map((vlan) =>
+    vlan === holder && valueAt(vlan['vip'], 'ip') === clusterVip ? withoutUnsetKeys({ ...vlan, vip: undefined }) : vlan,
+  );
 }
 
 /** Sets `dhcp` only if it differs from Ichor's default, which is on for a primary link without a static address and otherwise off. */

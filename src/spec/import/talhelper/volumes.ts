@@ -12,7 +12,7 @@ export interface VolumesDraft {
   readonly documents: readonly PlainMap[];
 }
 
-const SYSTEM = ['EPHEMERAL', 'STATE', 'IMAGECACHE'];
+const SYSTEM_VOLUMES = ['EPHEMERAL', 'STATE', 'IMAGECACHE'];
 
 export function volumesDraft(values: PlainMap): VolumesDraft {
   const volumes: Record<string, unknown> = {};
@@ -28,36 +28,47 @@ export function volumesDraft(values: PlainMap): VolumesDraft {
   return { volumes, documents };
 }
 
-/** Returns undefined if any setting has no cluster file key. */
+/** Returns the volume in the cluster file's keys, or undefined if any of its settings has no key. */
 function nativeVolume(volume: PlainMap, isSystem: boolean): PlainMap | undefined {
-  const { name, provisioning, filesystem, encryption, ...rest } = volume;
-  const settings = isRecord(provisioning) ? provisioning : {};
-  const { diskSelector, minSize, maxSize, grow, ...others } = settings;
+  const { name, provisioning, filesystem, encryption, ...unknown } = volume;
+  if (SYSTEM_VOLUMES.includes(asText(name) ?? '') !== isSystem || Object.keys(unknown).length > 0) return undefined;
+
+  const parts = [
+    provisioningKeys(isRecord(provisioning) ? provisioning : {}, isSystem),
+    filesystemKeys(filesystem),
+    encryptionKeys(encryption),
+  ];
+
+  return parts.includes(undefined) ? undefined : withoutUnsetKeys(Object.assign({}, ...parts));
+}
+
+function provisioningKeys(provisioning: PlainMap, isSystem: boolean): PlainMap | undefined {
+  const { diskSelector, minSize, maxSize, grow, ...unknown } = provisioning;
   const match = asText(valueAt(diskSelector, 'match'));
-  const type = asText(valueAt(filesystem, 'type'));
-  const isKnown =
-    SYSTEM.includes(asText(name) ?? '') === isSystem &&
-    Object.keys(rest).length === 0 &&
-    Object.keys(others).length === 0 &&
-    (isSystem || match !== undefined) &&
-    // A volume with a passphrase must stay a patch, because only patches can replace the passphrase with a secret reference.
-    !JSON.stringify(encryption ?? null).includes('"passphrase"') &&
-    isCanonicalSize(minSize) &&
-    (isCanonicalSize(maxSize) || isRelativeSize(asText(maxSize) ?? '')) &&
-    grow !== false &&
-    (filesystem === undefined ||
-      (isRecord(filesystem) && Object.keys(filesystem).join() === 'type' && (type === 'xfs' || type === 'ext4')));
-  if (!isKnown) return undefined;
-  const isExact = minSize !== undefined && minSize === maxSize;
-  return withoutUnsetKeys({
-    disk: match === undefined ? undefined : match === 'system_disk' ? 'system' : { match },
-    size: isExact ? minSize : undefined,
-    minSize: isExact ? undefined : minSize,
-    maxSize: isExact ? undefined : maxSize,
-    grow: grow === true ? true : undefined,
-    filesystem: type,
-    encryption: isRecord(encryption) && Object.keys(encryption).length > 0 ? encryption : undefined,
-  });
+  if (Object.keys(unknown).length > 0 || grow === false || (!isSystem && match === undefined)) return undefined;
+  if (!isCanonicalSize(minSize) || !(isCanonicalSize(maxSize) || isRelativeSize(asText(maxSize) ?? '')))
+    return undefined;
+
+  return {
+    ...(match !== undefined && { disk: match === 'system_disk' ? 'system' : { match } }),
+    ...(minSize === maxSize ? { size: minSize } : { minSize, maxSize }),
+    ...(grow === true && { grow }),
+  };
+}
+
+function filesystemKeys(filesystem: unknown): PlainMap | undefined {
+  if (filesystem === undefined) return {};
+  if (!isRecord(filesystem) || Object.keys(filesystem).join() !== 'type') return undefined;
+
+  const type = asText(filesystem['type']);
+  return type === 'xfs' || type === 'ext4' ? { filesystem: type } : undefined;
+}
+
+function encryptionKeys(encryption: unknown): PlainMap | undefined {
+  // A volume with a passphrase must stay a patch, because only patches can replace the passphrase with a secret reference.
+  if (JSON.stringify(encryption ?? null).includes('"passphrase"')) return undefined;
+
+  return isRecord(encryption) && Object.keys(encryption).length > 0 ? { encryption } : {};
 }
 
 const UNITS = [
