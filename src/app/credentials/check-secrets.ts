@@ -1,6 +1,7 @@
 /** `ichor secrets check`: its findings, and what it has searched for them. */
 import { basename, dirname, relative, resolve } from 'node:path';
 import { once } from '../../base/once.ts';
+import { optional } from '../../base/record.ts';
 import { wallClock } from '../../base/system.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import { checkBundle } from '../../secrets/bundle-check.ts';
@@ -23,6 +24,7 @@ import { gatherSecrets } from './gather-secrets.ts';
 import { searchHistory, type SearchedHistory } from './history-search.ts';
 import { clustersAmong, filesAround, sopsFilesAmong } from './surroundings.ts';
 import { readTrackedFiles, type TrackedCount } from './tracked-files.ts';
+import type { Cluster } from '../../spec/model.ts';
 
 export interface SecretsCheck {
   /** A bundle, or a `.sops.yaml`. */
@@ -42,76 +44,135 @@ export interface Searched {
   readonly unread: readonly string[];
 }
 
-export async function checkSecrets(
-  host: Host,
-  { file, scope }: SecretsCheck,
-): Promise<{ readonly findings: readonly Finding[]; readonly searched: Searched }> {
-  const { cwd } = host;
-  const sources = createSystemSources({ ...host, folder: cwd });
-  const isRules = file !== undefined && basename(file) === '.sops.yaml';
-  const bundle = file === undefined || isRules ? undefined : await openChecked(host, file, sources);
+interface CheckResult {
+  readonly findings: readonly Finding[];
+  readonly searched: Searched;
+}
+
+/** Checks the bundle, Git's index, the recipients of SOPS files and Git's history, as far as `check` asks for each. */
+export async function checkSecrets(host: Host, check: SecretsCheck): Promise<CheckResult> {
+  const { file, scope } = check;
+  const sources = createSystemSources({ ...host, folder: host.cwd });
+  const bundle = file === undefined || isRulesFile(file) ? undefined : await checkBundleFile(host, file, sources);
   const index = scope && (await checkIndex(host, scope));
 
-  const start = scope === undefined && file !== undefined ? file : '.sops.yaml';
-  const listFiles = once(() => filesAround(host, start));
-  const loadClusters = once(async () => clustersAmong(host, await listFiles()));
+  const surroundings = createSurroundings(host, check);
   const searchesHistory = bundle !== undefined || scope === 'all';
-  const found = searchesHistory ? await loadClusters() : { clusters: [], unread: [] };
-  const clusters = found.clusters.filter(
-    ({ secrets }) => scope === 'all' || resolve(cwd, secrets) === resolve(cwd, file ?? ''),
-  );
-
-  // A changed rule concerns files that have not changed.
-  const comparesAll = isRules || (scope === 'staged' && index?.hasRules === true);
-  const onDisk = sopsFilesAmong(cwd, [
-    ...(comparesAll ? await listFiles() : []),
-    ...[file ?? []].flat(),
-    ...clusters.flatMap(encryptableFilesOf),
-  ]);
-  const encrypted = new Map(
-    [...onDisk, ...(index?.encrypted ?? [])].map((keyed) => [relative(cwd, resolve(cwd, keyed.file)), keyed]),
-  );
+  const { clusters, unread } = searchesHistory ? await checkedClusters(surroundings) : NO_CLUSTERS;
+  const encrypted = await encryptedFilesByPath(surroundings, clusters, index);
 
   const known = bundle?.secrets ?? [];
-  const gather = once(() =>
+  const gatherChecked = once(() =>
     gatherSecrets(host, sources, { clusters, files: scope === 'all' ? [...encrypted.keys()] : [], known }),
   );
-  const readAllKnown = async (): Promise<readonly KnownSecret[]> => {
-    if (scope === 'all') return (await gather()).secrets;
+  const accepted = await acceptedPaths(host, index?.suspects ?? [], async () =>
+    scope === 'all' ? (await gatherChecked()).secrets : gatherSurroundingSecrets(surroundings, sources, known),
+  );
 
-    const files = sopsFilesAmong(cwd, await listFiles()).map((keyed) => keyed.file);
-    return (await gatherSecrets(host, sources, { clusters: (await loadClusters()).clusters, files, known })).secrets;
-  };
-  const accepted = await acceptedPaths(host, index?.suspects ?? [], readAllKnown);
-
-  const findings = [
-    ...(bundle?.findings ?? []),
-    ...(index?.findings ?? []).filter((finding) => !isGuess(finding) || !accepted.includes(finding.where?.file ?? '')),
-    ...(await recipientFindings(cwd, [...encrypted.values()])),
-  ];
-  const searched = {
-    ...(index && { files: index.count }),
-    ...(accepted.length > 0 && { accepted }),
-    encrypted: encrypted.size,
+  const result = {
+    findings: [
+      ...(bundle?.findings ?? []),
+      ...withoutAcceptedGuesses(index, accepted),
+      ...(await recipientFindings(host.cwd, [...encrypted.values()])),
+    ],
+    searched: {
+      ...(index && { files: index.count }),
+      ...(accepted.length > 0 && { accepted }),
+      encrypted: encrypted.size,
+    },
   };
 
-  const root = findRepositoryRoot(realPathOf(dirname(resolve(cwd, start))));
-  if (!searchesHistory || root === undefined) return { findings, searched: { ...searched, unread: [] } };
+  const root = findRepositoryRoot(realPathOf(dirname(resolve(host.cwd, surroundings.start))));
+  if (!searchesHistory || root === undefined) return { ...result, searched: { ...result.searched, unread: [] } };
 
-  const { secrets, unread } = await gather();
-  const history = await searchHistory(host, root, { secrets, byShape: true });
+  const gathered = await gatherChecked();
+  const history = await searchHistory(host, root, { secrets: gathered.secrets, byShape: true });
 
   return {
-    findings: [...findings, ...history.findings],
+    findings: [...result.findings, ...history.findings],
     searched: {
-      ...searched,
-      ...(history.searched && { history: history.searched }),
-      unread: [...unread, ...found.unread],
+      ...result.searched,
+      ...optional('history', history.searched),
+      unread: [...gathered.unread, ...unread],
     },
   };
 }
 
-async function openChecked({ cwd, env }: Host, file: string, { exec, identities }: SecretResolverOptions) {
+interface LoadedClusters {
+  readonly clusters: readonly Cluster[];
+  /** The cluster files that could not be loaded. */
+  readonly unread: readonly string[];
+}
+
+const NO_CLUSTERS: LoadedClusters = { clusters: [], unread: [] };
+
+/** The files and clusters around what is checked. Each list is read when it is first needed, and only once. */
+interface Surroundings extends SecretsCheck {
+  readonly host: Host;
+  /** The file at which the search for other files begins. */
+  readonly start: string;
+  readonly listFiles: () => Promise<readonly string[]>;
+  readonly loadClusters: () => Promise<LoadedClusters>;
+}
+
+function createSurroundings(host: Host, { file, scope }: SecretsCheck): Surroundings {
+  const start = scope === undefined && file !== undefined ? file : '.sops.yaml';
+  const listFiles = once(() => filesAround(host, start));
+  const loadClusters = once(async () => clustersAmong(host, await listFiles()));
+
+  return { host, file, scope, start, listFiles, loadClusters };
+}
+
+/** Returns every cluster if all tracked files are checked, and otherwise the clusters that use the checked bundle. */
+async function checkedClusters({ host, file = '', scope, loadClusters }: Surroundings): Promise<LoadedClusters> {
+  const { clusters, unread } = await loadClusters();
+  const usesBundle = ({ secrets }: Cluster): boolean => resolve(host.cwd, secrets) === resolve(host.cwd, file);
+
+  return { clusters: scope === 'all' ? clusters : clusters.filter(usesBundle), unread };
+}
+
+/** Returns the SOPS files whose recipients are compared with their rules. A file in Git's index replaces its copy on disk. */
+async function encryptedFilesByPath(
+  { host: { cwd }, file, scope, listFiles }: Surroundings,
+  clusters: readonly Cluster[],
+  index: CheckedIndex | undefined,
+): Promise<ReadonlyMap<string, KeyedFile>> {
+  // A changed rule also concerns files that have not changed.
+  const checksRules = (file !== undefined && isRulesFile(file)) || (scope === 'staged' && index?.hasRules === true);
+  const onDisk = sopsFilesAmong(cwd, [
+    ...(checksRules ? await listFiles() : []),
+    ...(file === undefined ? [] : [file]),
+    ...clusters.flatMap(encryptableFilesOf),
+  ]);
+
+  return new Map(
+    [...onDisk, ...(index?.encrypted ?? [])].map((keyed) => [relative(cwd, resolve(cwd, keyed.file)), keyed]),
+  );
+}
+
+/** Returns `known`, and the secrets of all clusters and SOPS files around, whether they are checked or not. */
+async function gatherSurroundingSecrets(
+  { host, listFiles, loadClusters }: Surroundings,
+  sources: SecretResolverOptions,
+  known: readonly KnownSecret[],
+): Promise<readonly KnownSecret[]> {
+  const files = sopsFilesAmong(host.cwd, await listFiles()).map(({ file }) => file);
+  const { clusters } = await loadClusters();
+
+  return (await gatherSecrets(host, sources, { clusters, files, known })).secrets;
+}
+
+function withoutAcceptedGuesses(index: CheckedIndex | undefined, accepted: readonly string[]): readonly Finding[] {
+  return (index?.findings ?? []).filter(
+    (finding) => !isGuess(finding) || !accepted.includes(finding.where?.file ?? ''),
+  );
+}
+
+function isRulesFile(path: string): boolean {
+  return basename(path) === '.sops.yaml';
+}
+
+async function checkBundleFile({ cwd, env }: Host, file: string, { exec, identities }: SecretResolverOptions) {
   const { bundle, isEncrypted, warnings } = await readAs(cwd, file, BUNDLE_KIND, () =>
     loadRequiredBundle({ path: resolve(cwd, file), env, exec, identities }),
   );
@@ -141,11 +202,11 @@ async function checkIndex(host: Host, scope: 'staged' | 'all'): Promise<CheckedI
     const keys = keysOfFile(file.text);
     if (keys !== undefined) encrypted.push({ ...keys, file: file.path });
 
-    const ofFile = checkPlaintextSecrets([file]);
-    findings.push(...ofFile);
-    if (ofFile.some(isGuess)) suspects.push(file);
+    const fileFindings = checkPlaintextSecrets([file]);
+    findings.push(...fileFindings);
+    if (fileFindings.some(isGuess)) suspects.push(file);
 
-    hasRules ||= basename(file.path) === '.sops.yaml';
+    hasRules ||= isRulesFile(file.path);
   });
 
   return { count, findings, suspects, encrypted, hasRules };

@@ -48,71 +48,107 @@ const MAX_BOOT_MS = 60 * 60_000;
 const RESET_GRACE_MS = 2 * 60_000;
 
 export function watchBoots(deps: BootWatchDeps): BootWatch {
-  const { clock, dialer, signal } = deps;
-  /** Maps each polled node to the address it had while booting. */
-  const expected = new Map<string, string>();
-  const stages = new Map<string, MachineStage>();
+  const watcher = new BootWatcher(deps);
+  return { expect: (node, address) => watcher.expect(node, address), ended: watcher.run() };
+}
+
+class BootWatcher {
+  readonly #deps: BootWatchDeps;
+  readonly #probe: ReturnType<typeof createTcpProbe>;
+  readonly #connector: TalosConnector;
+  readonly #isAboutToBeWiped: (node: string) => boolean;
+  /** Maps each node that is booting to the address from which it booted. These nodes are polled in every round. */
+  readonly #booting = new Map<string, string>();
+  /** The stage that was last reported for each node. */
+  readonly #reportedStages = new Map<string, MachineStage>();
   /** The time of each node's last processed boot. */
-  const processedBootTimes = new Map<string, number>();
-  const isAboutToBeWiped = createWipeTimer(deps, (node) => stages.delete(node));
-  const probe = createTcpProbe(dialer, clock);
-  const connector = createTalosConnector({ clock, dialer });
+  readonly #processedBootTimes = new Map<string, number>();
+  #lastSweepAt: number | undefined;
 
-  async function poll(node: NodeSpec): Promise<void> {
-    for (const address of new Set([expected.get(node.name), wantedIp(node)])) {
-      if (address === undefined || (await probe.look(address, TALOS_API_PORT, signal)) !== 'open') continue;
-      const stage = await stageAt({ ...deps, connector }, node, address);
-      if (stage === 'installed') {
-        // The answer may predate a wipe that this server has not read of yet.
-        await deps.catchUp();
-        if (isAboutToBeWiped(node.name)) continue;
-        expected.delete(node.name);
-      }
-      if (stage === undefined || stages.get(node.name) === stage) continue;
-      stages.set(node.name, stage);
-      await deps.onStage(node.name, address, stage);
-    }
+  constructor(deps: BootWatchDeps) {
+    const { clock, dialer } = deps;
+
+    this.#deps = deps;
+    this.#isAboutToBeWiped = createWipeTimer(deps, (node) => this.#reportedStages.delete(node));
+    this.#probe = createTcpProbe(dialer, clock);
+    this.#connector = createTalosConnector({ clock, dialer });
   }
 
-  /** Also polls nodes that another server booted, since that server may have stopped. */
-  function watchBootsOfOtherServers(): void {
-    for (const [node, { address, time }] of deps.latestBoots()) {
-      if (processedBootTimes.get(node) === time) continue;
-      processedBootTimes.set(node, time);
-      const isOver = deps.diskOf(node) === 'installed' || clock.now() - time > MAX_BOOT_MS;
-      if (!isOver && !deps.isOrdered(node) && !expected.has(node)) expected.set(node, address);
-    }
+  expect(node: string, address: string): void {
+    this.#booting.set(node, address);
+    this.#reportedStages.delete(node);
   }
 
-  async function run(): Promise<void> {
-    let sweptAt = -Infinity;
+  /** Polls in rounds until the signal aborts. A poll that fails is ignored. */
+  async run(): Promise<void> {
+    const { clock, signal } = this.#deps;
+
     while (!signal.aborted) {
-      watchBootsOfOtherServers();
-      // Periodically check other nodes too: a server on another computer may have installed them.
-      const isSweep = monotonic(clock) - sweptAt >= SWEEP_MS;
-      const isFirst = sweptAt === -Infinity;
-      // After the first check, skip nodes that have a recorded disk state: the user may have asked for a running node to netboot.
-      const shouldPoll = (name: string): boolean =>
-        isFirst ? deps.diskOf(name) === 'from-network' && !deps.isOrdered(name) : !deps.isRecorded(name);
-      if (isSweep) sweptAt = monotonic(clock);
-      // An announced wipe may never have happened, or the machine may have been installed from another medium since.
-      const mayRunAgain = (name: string): boolean => deps.resetOf(name) !== undefined && !isAboutToBeWiped(name);
-      const nodes = deps
-        .cluster()
-        .nodes.filter(({ name }) => expected.has(name) || (isSweep && (mayRunAgain(name) || shouldPoll(name))));
+      this.#adoptBootsOfOtherServers();
+
+      const nodes = this.#nodesForRound();
       for (let from = 0; from < nodes.length && !signal.aborted; from += PARALLEL)
-        await Promise.all(nodes.slice(from, from + PARALLEL).map((node) => poll(node).catch(() => undefined)));
+        await Promise.all(nodes.slice(from, from + PARALLEL).map((node) => this.#poll(node).catch(() => undefined)));
+
       await sleep(clock, POLL_INTERVAL_MS, signal).catch(() => undefined);
     }
   }
 
-  return {
-    expect(node, address) {
-      expected.set(node, address);
-      stages.delete(node);
-    },
-    ended: run(),
-  };
+  /** Also polls nodes that another server booted, since that server may have stopped. */
+  #adoptBootsOfOtherServers(): void {
+    const deps = this.#deps;
+
+    for (const [node, { address, time }] of deps.latestBoots()) {
+      if (this.#processedBootTimes.get(node) === time) continue;
+      this.#processedBootTimes.set(node, time);
+
+      const isOver = deps.diskOf(node) === 'installed' || deps.clock.now() - time > MAX_BOOT_MS;
+      if (!isOver && !deps.isOrdered(node) && !this.#booting.has(node)) this.#booting.set(node, address);
+    }
+  }
+
+  /** Returns the booting nodes. A periodic sweep adds others, since a server on another computer may have installed them. */
+  #nodesForRound(): readonly NodeSpec[] {
+    const now = monotonic(this.#deps.clock);
+    const isFirst = this.#lastSweepAt === undefined;
+    const isSweep = this.#lastSweepAt === undefined || now - this.#lastSweepAt >= SWEEP_MS;
+    if (isSweep) this.#lastSweepAt = now;
+
+    const { nodes } = this.#deps.cluster();
+    return nodes.filter(({ name }) => this.#booting.has(name) || (isSweep && this.#isSwept(name, isFirst)));
+  }
+
+  #isSwept(node: string, isFirstSweep: boolean): boolean {
+    const deps = this.#deps;
+
+    // An announced wipe may never have happened, or the machine may have been installed from another medium since.
+    if (deps.resetOf(node) !== undefined && !this.#isAboutToBeWiped(node)) return true;
+    if (isFirstSweep) return deps.diskOf(node) === 'from-network' && !deps.isOrdered(node);
+
+    // Later sweeps skip a node that has a recorded disk state, since the user may have asked a running node to netboot.
+    return !deps.isRecorded(node);
+  }
+
+  /** Tries the node's boot address and its configured address, and reports its stage if that has changed. */
+  async #poll(node: NodeSpec): Promise<void> {
+    const deps = this.#deps;
+
+    for (const address of new Set([this.#booting.get(node.name), wantedIp(node)])) {
+      if (address === undefined || (await this.#probe.look(address, TALOS_API_PORT, deps.signal)) !== 'open') continue;
+
+      const stage = await readStage({ ...deps, connector: this.#connector }, node, address);
+      if (stage === 'installed') {
+        // The answer may predate a wipe that this server has not read of yet.
+        await deps.catchUp();
+        if (this.#isAboutToBeWiped(node.name)) continue;
+        this.#booting.delete(node.name);
+      }
+
+      if (stage === undefined || this.#reportedStages.get(node.name) === stage) continue;
+      this.#reportedStages.set(node.name, stage);
+      await deps.onStage(node.name, address, stage);
+    }
+  }
 }
 
 /** Returns whether a wipe of the node was announced recently. The time counts from when this server first saw it, since clocks may differ. */
@@ -132,7 +168,7 @@ interface StageQuery extends Pick<BootWatchDeps, 'credentials' | 'signal'> {
   readonly connector: TalosConnector;
 }
 
-async function stageAt(
+async function readStage(
   { connector, credentials, signal }: StageQuery,
   node: NodeSpec,
   address: string,

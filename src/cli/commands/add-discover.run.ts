@@ -24,7 +24,7 @@ import type { AddFlags } from './add.ts';
 import { networkOwners, nextNodeAddress, type IsInUse } from '../../app/onboarding/addresses.ts';
 
 export async function listNewMachines(context: IchorContext, cluster: Cluster, flags: AddFlags): Promise<void> {
-  const { machines } = await newMachines(context, cluster, flags);
+  const { machines } = await findNewMachines(context, cluster, flags);
   // Omit the image from the JSON, because its schematic may contain a token.
   if (flags.output === 'json')
     return printJson(context, { machines: machines.map((machine) => ({ ...machine, image: undefined })) });
@@ -39,41 +39,68 @@ interface Request {
   readonly given: Fields;
 }
 
-export async function nodeFromMachine(
-  context: IchorContext,
-  cluster: Cluster,
-  { flags, name, mac, given }: Request,
-): Promise<NewNode> {
-  const { machines: all, skipped } = await newMachines(context, cluster, flags);
-  const machines = all.filter(({ identity, link }) => mac === undefined || [link.mac, ...identity.macs].includes(mac));
-  if (all.length > 0) say(context, `${renderSurveys(machines.length > 0 ? machines : all)}\n`);
-  const prompts = flags.yes ? undefined : promptsOf(context);
-  const machine = await chooseMachine({ machines, skipped }, prompts);
+/** Finds a machine in maintenance mode, lets the user review what is proposed for it, and returns its entry for the cluster file. */
+export async function nodeFromMachine(context: IchorContext, cluster: Cluster, request: Request): Promise<NewNode> {
+  const { flags } = request;
+  const candidates = await findCandidates(context, cluster, request);
+  const prompts = flags.yes ? undefined : availablePrompts(context);
+  const machine = await chooseMachine(candidates, prompts);
+
   // Skip the interactive review with --class or --disk: the proposal ignores these flags, so it would not match what is written.
-  const needsReview = prompts !== undefined && flags.disk === undefined && flags.class === undefined;
-  const { talos, network } = cluster;
-  const usedDisks = usedDisksFor({ isAllowed: flags.usedDisks, isReviewed: needsReview });
+  const isReviewed = prompts !== undefined && flags.disk === undefined && flags.class === undefined;
+  const usedDisks = usedDisksFor({ isAllowed: flags.usedDisks, isReviewed });
   const proposed = {
-    ...proposeNode(machine, { name, role: flags.role ?? 'worker', talos, usedDisks }),
+    ...proposeNode(machine, { name: request.name, role: flags.role ?? 'worker', talos: cluster.talos, usedDisks }),
     ...optional('address', flags.address),
   };
   const isInUse = (ip: string): Promise<boolean> => isAddressInUse(openEnvironment(context, flags), ip, context.signal);
-  const node = needsReview ? await reviewIn(cluster, proposed, { prompts, isInUse, address: flags.address }) : proposed;
+  const node = isReviewed
+    ? await reviewProposal(cluster, proposed, { prompts, isInUse, address: flags.address })
+    : proposed;
   if (node === undefined) throw new IchorError('refused', 'the machine was skipped, so nothing was written');
+
   if (flags.disk === undefined) announceDisk(context, node);
   if (keepsAddress(node)) say(context, DHCP_NOTE);
   else if (node.address !== proposed.address) say(context, `${node.address} must lie outside your DHCP pool.`);
 
-  const { role, links, ...found } = nodeFields(node, { subnet: network.subnet, talos });
-  // The MAC only chooses among containers: it is no identity of theirs.
+  const overrides = isReviewed ? {} : fieldsFromFlags(request, machine);
+  return fileEntry(context, cluster, node, { hasClass: flags.class !== undefined, overrides });
+}
+
+/** Returns the new machines that match `--mac`, and shows them. If none matches, it shows all new machines. */
+async function findCandidates(context: IchorContext, cluster: Cluster, { flags, mac }: Request): Promise<Scan> {
+  const { machines, skipped } = await findNewMachines(context, cluster, flags);
+  const matching = machines.filter(
+    ({ identity, link }) => mac === undefined || [link.mac, ...identity.macs].includes(mac),
+  );
+  if (machines.length > 0) say(context, `${renderSurveys(matching.length > 0 ? matching : machines)}\n`);
+
+  return { machines: matching, skipped };
+}
+
+/** For a container, `--mac` only chooses the machine. It does not identify the container, so it is not written. */
+function fieldsFromFlags({ given }: Request, { platform }: Survey): Fields {
   const { mac: _, ...withoutMac } = given;
-  const typed = machine.platform === 'container' ? withoutMac : given;
-  const fields = { ...(flags.class === undefined && { role }), ...found, ...(!needsReview && typed) };
+  return platform === 'container' ? withoutMac : given;
+}
+
+/** Writes the proposal as a node's entry, without what its class decides. Warns if the machine has too little memory for its role. */
+async function fileEntry(
+  context: IchorContext,
+  cluster: Cluster,
+  node: NodeProposal,
+  { hasClass, overrides }: { readonly hasClass: boolean; readonly overrides: Fields },
+): Promise<NewNode> {
+  const { talos, network } = cluster;
+  const { role, links, ...discovered } = nodeFields(node, { subnet: network.subnet, talos });
+  const fields = { ...(!hasClass && { role }), ...discovered, ...overrides };
 
   const resolved = await resolveNode(context, cluster, { name: node.name, fields });
   for (const line of memoryWarnings({ ...node, role: resolved?.role ?? node.role })) say(context, line);
+
   // A proposal must not replace the links that the user has written for a class.
   const inheritsLinks = resolved !== undefined && (resolved.links.length > 0 || resolved.link !== undefined);
+
   return {
     name: node.name,
     fields: { ...fields, ...(!inheritsLinks && optional('links', links)) },
@@ -92,7 +119,7 @@ async function resolveNode({ cwd }: IchorContext, { file }: Cluster, node: NewNo
   return cluster?.nodes.find(({ name }) => name === node.name);
 }
 
-function promptsOf(context: IchorContext): Prompts | undefined {
+function availablePrompts(context: IchorContext): Prompts | undefined {
   return context.prompts ?? (canAsk(context) ? terminalPrompts(context.signal) : undefined);
 }
 
@@ -104,16 +131,18 @@ interface Review {
 }
 
 /** Continues the numbering of the file's nodes, which only a person can confirm: a silent address may still be taken. */
-async function reviewIn(
+async function reviewProposal(
   { talos, nodes, network }: Cluster,
   proposed: NodeProposal,
   { prompts, isInUse, address }: Review,
 ): Promise<NodeProposal | undefined> {
   const { subnet, platform } = proposed.machine;
   const owners = [...networkOwners(network), ...nodes.map((node) => [wantedIp(node), node.name] as const)];
-  const ofNodes = nodes.flatMap((node) => wantedIp(node) ?? []);
-  const isOpen = address === undefined && platform !== 'container';
-  const next = isOpen ? await nextNodeAddress(ofNodes, proposed.address, { subnet, owners, isInUse }) : undefined;
+  const nodeAddresses = nodes.flatMap((node) => wantedIp(node) ?? []);
+  const mayChooseAddress = address === undefined && platform !== 'container';
+  const next = mayChooseAddress
+    ? await nextNodeAddress(nodeAddresses, proposed.address, { subnet, owners, isInUse })
+    : undefined;
   return reviewNode({ prompts, isInUse, talos, owners, others: nodes }, { ...proposed, ...optional('address', next) });
 }
 
@@ -131,7 +160,7 @@ function announceDisk(context: IchorContext, node: NodeProposal): void {
 type Scan = Pick<FoundMachines, 'machines' | 'skipped'>;
 
 /** What answers in the cluster's subnets and is not in the file. */
-async function newMachines(context: IchorContext, cluster: Cluster, flags: AddFlags): Promise<Scan> {
+async function findNewMachines(context: IchorContext, cluster: Cluster, flags: AddFlags): Promise<Scan> {
   const subnets = flags.subnet === undefined ? nearRanges(cluster) : [flags.subnet];
   const machines: Survey[] = [];
   const skipped: Scan['skipped'][number][] = [];

@@ -40,63 +40,107 @@ import { recommendedRelease } from '../../catalog/versions.ts';
 import { fullVersion } from '../../spec/template.ts';
 import { identitiesOf, throwawayBundle } from '../../app/credentials/secrets.ts';
 import { reportAccess } from '../../app/credentials/file-access.ts';
+import type { Environment } from '../../app/environment/environment.ts';
+import type { Survey } from '../../observe/discovery/survey.ts';
 
 export async function initFromMachines(context: IchorContext, flags: InitFlags, file: string): Promise<void> {
   const secrets = join(dirname(file), NEW_SECRETS_FILE);
   const subnet = requireSubnet(context, flags);
-  if (!flags.print) refuseExisting(context, { file, secrets });
-  if (!flags.print) await checkSopsRule(context, resolve(context.cwd, secrets), flags);
+  if (!flags.print) {
+    refuseExisting(context, { file, secrets });
+    await checkSopsRule(context, resolve(context.cwd, secrets), flags);
+  }
+
   const prompts = flags.yes ? undefined : (context.prompts ?? terminalPrompts(context.signal));
   if (flags.repo !== undefined) refuseOccupied(context, dirname(file));
-  const given = await sourceFromFlags(context, flags, prompts);
+  const givenSource = await sourceFromFlags(context, flags, prompts);
+
   const environment = openEnvironment(context, flags);
+  const isInUse = (ip: string): Promise<boolean> => isAddressInUse(environment, ip, context.signal);
+  const machines = await scanForMachines(context, flags, environment, subnet);
+  const proposal = await agreeOnCluster(context, flags, machines, { file, isInUse });
+  const content = proposalText(proposal);
+  if (flags.print) return flags.output === 'json' ? printJson(context, { content }) : print(context, content);
+
+  const offersRepository = prompts !== undefined && takenName(context, dirname(file)) === undefined;
+  const source = givenSource ?? (offersRepository ? await askSource(context, prompts) : undefined);
+  const repository =
+    source &&
+    (await prepareRepository(context, flags, { file, text: content, source, newCluster: { isInUse, prompts } }));
+
+  await writeSecrets(context, resolve(context.cwd, secrets), { ...flags, talos: proposal.talos });
+  await writeNewFile(context, file, repository?.text ?? content);
+  if (repository !== undefined) {
+    await writeRepository(context, repository);
+    warnOfToken(context, flags, file, repository);
+  }
+
+  reportWritten(context, flags, { file, secrets, proposal, repository });
+}
+
+/** Shows the machines that wait in the subnet. Throws if there is none, or if their number differs from `--machines`. */
+async function scanForMachines(
+  context: IchorContext,
+  flags: InitFlags,
+  environment: Environment,
+  subnet: string,
+): Promise<readonly Survey[]> {
   say(context, `Looking for machines in maintenance mode in ${subnet} …`);
   const { machines, skipped } = await findMachines(context, environment, subnet);
+
   for (const { address, why } of skipped) say(context, `${address} was skipped: ${why}.`);
   if (machines.length > 0) say(context, `\n${renderSurveys(machines)}\n`);
   requireCount({ machines, skipped }, flags);
 
-  const isInUse = (ip: string): Promise<boolean> => isAddressInUse(environment, ip, context.signal);
-  const check = (one: ClusterProposal): Promise<void> => refuseWrongValues(context, file, proposalText(one));
-  const proposed = proposeCluster(machines, {
-    ...flags,
-    usedDisks: usedDisksFor({ isAllowed: flags.usedDisks, isReviewed: !flags.yes }),
-  });
-  const proposal = await (flags.yes ? acceptProposal : reviewUntilValid)(context, proposed, {
+  return machines;
+}
+
+/** Proposes a cluster, lets the user review it unless `--yes` is given, and shows the result with its warnings. */
+async function agreeOnCluster(
+  context: IchorContext,
+  flags: InitFlags,
+  machines: readonly Survey[],
+  { file, isInUse }: { readonly file: string } & Pick<ProposalChecks, 'isInUse'>,
+): Promise<ClusterProposal> {
+  const usedDisks = usedDisksFor({ isAllowed: flags.usedDisks, isReviewed: !flags.yes });
+  const decide = flags.yes ? acceptProposal : reviewUntilValid;
+  const proposal = await decide(context, proposeCluster(machines, { ...flags, usedDisks }), {
     isInUse,
-    check,
+    check: (candidate) => refuseWrongValues(context, file, proposalText(candidate)),
     firstAddress: flags.firstAddress,
   });
-  say(context, `${renderProposals(proposal.nodes)}\n`);
-  for (const line of memoryWarnings(...proposal.nodes)) say(context, line);
-  for (const line of timeWarnings(proposal.nodes, proposal.timeservers)) say(context, line);
-  for (const line of fileNotes(proposal)) say(context, line);
-  const content = proposalText(proposal);
-  if (flags.print) return flags.output === 'json' ? printJson(context, { content }) : print(context, content);
 
-  const isOffered = prompts !== undefined && takenName(context, dirname(file)) === undefined;
-  const source = given ?? (isOffered ? await askSource(context, prompts) : undefined);
-  const drafted =
-    source &&
-    (await prepareRepository(context, flags, { file, text: content, source, newCluster: { isInUse, prompts } }));
-  await writeSecrets(context, resolve(context.cwd, secrets), { ...flags, talos: proposal.talos });
-  await writeNewFile(context, file, drafted?.text ?? content);
-  if (drafted !== undefined) {
-    await writeRepository(context, drafted);
-    warnOfToken(context, flags, file, drafted);
-  }
-  if (flags.output === 'json') {
-    const nodes = proposal.nodes.map(({ name }) => name);
+  const { nodes, timeservers } = proposal;
+  say(context, `${renderProposals(nodes)}\n`);
+  for (const line of [...memoryWarnings(...nodes), ...timeWarnings(nodes, timeservers), ...fileNotes(proposal)])
+    say(context, line);
+
+  return proposal;
+}
+
+interface Written {
+  readonly file: string;
+  readonly secrets: string;
+  readonly proposal: ClusterProposal;
+  readonly repository: Awaited<ReturnType<typeof prepareRepository>> | undefined;
+}
+
+function reportWritten(
+  context: IchorContext,
+  flags: InitFlags,
+  { file, secrets, proposal, repository }: Written,
+): void {
+  if (flags.output === 'json')
     return printJson(context, {
       file,
       secrets,
-      nodes,
-      ...(drafted && { repository: repositoryJson(context, drafted) }),
+      nodes: proposal.nodes.map(({ name }) => name),
+      ...(repository && { repository: repositoryJson(context, repository) }),
     });
-  }
+
   say(context, `Wrote ${file} and ${secrets} (encrypted). Keep both in Git.`);
   if (proposal.nodes.some(keepsAddress)) say(context, DHCP_NOTE);
-  if (drafted !== undefined) explainRepository(context, drafted);
+  if (repository !== undefined) explainRepository(context, repository);
   say(context, `Next: ichor apply${file === defaultFile(context.cwd) ? '' : ` -f ${shellWord(file)}`}`);
 }
 
@@ -195,12 +239,12 @@ function refuseDiskless({ nodes }: ClusterProposal): void {
 async function reviewUntilValid(
   context: IchorContext,
   proposed: ClusterProposal,
-  tests: ProposalChecks,
+  checks: ProposalChecks,
 ): Promise<ClusterProposal> {
   const prompts = context.prompts ?? terminalPrompts(context.signal);
-  const proposal = await reviewCluster({ ...tests, prompts }, proposed);
+  const proposal = await reviewCluster({ ...checks, prompts }, proposed);
   try {
-    await tests.check(proposal);
+    await checks.check(proposal);
     return proposal;
   } catch (reason) {
     if (!(reason instanceof IchorError)) throw reason;
@@ -211,7 +255,7 @@ async function reviewUntilValid(
       ]))
     )
       throw reason;
-    return reviewUntilValid(context, proposal, tests);
+    return reviewUntilValid(context, proposal, checks);
   }
 }
 

@@ -55,7 +55,7 @@ export async function runStatus(this: IchorContext, flags: StatusFlags): Promise
   };
   try {
     const poll = async (): Promise<number> =>
-      show(this, flags, {
+      showStatus(this, flags, {
         cluster,
         lifecycle,
         nodes,
@@ -94,65 +94,133 @@ interface StatusSources {
   readonly diagnoseWithPlans: (evidence: Evidence) => Promise<readonly Cause[]>;
 }
 
-async function show(
-  context: IchorContext,
+/** Observes the cluster once, prints its status, and returns the exit code. */
+async function showStatus(context: IchorContext, flags: StatusFlags, sources: StatusSources): Promise<number> {
+  const report = await readStatusReport(context, flags, sources);
+  if (flags.out !== undefined) await saveObservation(context, flags.out, sources, report);
+
+  if (flags.output !== 'json') await printStatusScreen(context, flags, sources, report);
+  else if (flags.watch) printJsonLine(context, statusJson(sources.cluster, report));
+  else printJson(context, statusJson(sources.cluster, report));
+
+  const { nodes } = report.ofSelected;
+  if (nodes.length > 0 && nodes.every(({ reached }) => reached.kind === 'unreachable')) return 5;
+
+  return isHealthy(report) ? 0 : 3;
+}
+
+interface StatusReport extends Pick<
+  Awaited<ReturnType<Lifecycle['status']>>,
+  'observation' | 'plan' | 'conditions' | 'causes'
+> {
+  readonly unreadyWorkloads: NonNullable<NonNullable<Evidence['kubernetes']>['unreadyWorkloads']>;
+  readonly applications: Awaited<ReturnType<typeof listApplications>>;
+  /** The names of the nodes that `--node` selects. */
+  readonly selected: ReadonlySet<string>;
+  /** The published form of the observation, with only the selected nodes. */
+  readonly ofSelected: Observation;
+  /** The network boots of the selected nodes, and of machines that are not in the file. */
+  readonly boots: Timelines;
+}
+
+async function readStatusReport(
+  { signal }: IchorContext,
   flags: StatusFlags,
-  { cluster, lifecycle, nodes, early, boots, diagnoseWithPlans }: StatusSources,
-): Promise<number> {
-  const status = await lifecycle.status(context.signal, { isPatient: !flags.watch, checksFileSystems: true });
+  { lifecycle, nodes, early, boots, diagnoseWithPlans }: StatusSources,
+): Promise<StatusReport> {
+  const status = await lifecycle.status(signal, { isPatient: !flags.watch, checksFileSystems: true });
   const { observation, plan, conditions, evidence } = status;
   // Planning the fixes would hold up each refresh of --watch.
   const causes = flags.watch || status.causes.length === 0 ? status.causes : await diagnoseWithPlans(evidence);
   early.end();
-  const unreadyWorkloads = evidence.kubernetes?.unreadyWorkloads ?? [];
-  const isVerbose = flags.verbose || flags.evidence;
+
   const session = lifecycle.sessions.kubernetes();
-  const applications = isVerbose ? await listApplications(session, observation, context.signal) : [];
-  if (flags.out !== undefined)
-    await writeObservationFile(context, flags.out, {
-      v: 1,
-      cluster: plan.cluster,
-      observation,
-      ...(await lifecycle.redactedConfigs(context.signal)),
-      taints: workerTaints(cluster),
-      addons: lifecycle.seenAddons(observation),
-    });
+  const applications = showsDetails(flags) ? await listApplications(session, observation, signal) : [];
   const selected = new Set(nodes.map(({ name }) => name));
-  const whole = toPublished(observation);
-  const seen: Observation = { ...whole, nodes: whole.nodes.filter((node) => selected.has(node.node)) };
-  const ofNodes = new Map([...boots].filter(([, { node }]) => node === undefined || selected.has(node)));
-  if (flags.output === 'json') {
-    const shown = {
-      observation: seen,
-      conditions,
-      causes,
-      ...(cluster.running && { unread: cluster.running.unread }),
-      ...(unreadyWorkloads.length > 0 && { unreadyWorkloads }),
-      ...(applications.length > 0 && { applications }),
-      ...(ofNodes.size > 0 && { boots: [...ofNodes.values()] }),
-    };
-    // With --watch, print one JSON document per line.
-    if (flags.watch) printJsonLine(context, shown);
-    else printJson(context, shown);
-  } else {
-    const { signal } = context;
-    const fullVolumes = await findFullVolumes(seen.nodes, async (node) =>
-      (await lifecycle.sessions.talos(node, signal, true))?.mounts({ signal, timeoutMs: MOUNTS_TIMEOUT_MS }),
-    );
-    if (flags.watch) clearScreen(context);
-    const colours = stdoutColours(context);
-    const screen = { colours, columns: columnsOf(context.process.stdout), hasEvidence: flags.evidence, isVerbose };
+  const published = toPublished(observation);
+
+  return {
+    observation,
+    plan,
+    conditions,
+    causes,
+    unreadyWorkloads: evidence.kubernetes?.unreadyWorkloads ?? [],
+    applications,
+    selected,
+    ofSelected: { ...published, nodes: published.nodes.filter(({ node }) => selected.has(node)) },
+    boots: new Map([...boots].filter(([, { node }]) => node === undefined || selected.has(node))),
+  };
+}
+
+async function saveObservation(
+  context: IchorContext,
+  path: string,
+  { cluster, lifecycle }: StatusSources,
+  { observation, plan }: StatusReport,
+): Promise<void> {
+  await writeObservationFile(context, path, {
+    v: 1,
+    cluster: plan.cluster,
+    observation,
+    ...(await lifecycle.redactedConfigs(context.signal)),
+    taints: workerTaints(cluster),
+    addons: lifecycle.seenAddons(observation),
+  });
+}
+
+function statusJson(
+  cluster: Cluster,
+  { ofSelected, conditions, causes, unreadyWorkloads, applications, boots }: StatusReport,
+) {
+  return {
+    observation: ofSelected,
+    conditions,
+    causes,
+    ...(cluster.running && { unread: cluster.running.unread }),
+    ...(unreadyWorkloads.length > 0 && { unreadyWorkloads }),
+    ...(applications.length > 0 && { applications }),
+    ...(boots.size > 0 && { boots: [...boots.values()] }),
+  };
+}
+
+async function printStatusScreen(
+  context: IchorContext,
+  flags: StatusFlags,
+  { cluster, lifecycle, nodes }: StatusSources,
+  report: StatusReport,
+): Promise<void> {
+  const { signal } = context;
+  const { ofSelected, plan, conditions, causes, unreadyWorkloads, applications } = report;
+  const fullVolumes = await findFullVolumes(ofSelected.nodes, async (node) =>
+    (await lifecycle.sessions.talos(node, signal, true))?.mounts({ signal, timeoutMs: MOUNTS_TIMEOUT_MS }),
+  );
+
+  if (flags.watch) clearScreen(context);
+  const colours = stdoutColours(context);
+  const screen = renderStatusScreen({
+    cluster,
+    observation: report.observation,
     // Redact before the layout, which may wrap a line within a secret.
-    const health = context.redactor.redactJson({ conditions, causes, unreadyWorkloads, applications });
-    const volumes = { fullVolumes, growth: announcedGrowth(plan, seen).map(({ message }) => message) };
-    printProse(context, renderStatusScreen({ cluster, observation, ...health, selected, ...volumes, ...screen }));
-    const disks = isVerbose ? renderPresentDisks(nodes, { observation: seen, plan }, colours) : undefined;
-    if (disks !== undefined) printProse(context, `\n${disks}`);
-    const unfinished = renderBoots(unfinishedBoots(ofNodes, seen), wallClock.now());
-    if (unfinished !== undefined) printProse(context, `\n${unfinished}`);
-  }
-  if (seen.nodes.length > 0 && seen.nodes.every((node) => node.reached.kind === 'unreachable')) return 5;
-  return isHealthy({ conditions, causes }) ? 0 : 3;
+    ...context.redactor.redactJson({ conditions, causes, unreadyWorkloads, applications }),
+    selected: report.selected,
+    fullVolumes,
+    growth: announcedGrowth(plan, ofSelected).map(({ message }) => message),
+    colours,
+    columns: columnsOf(context.process.stdout),
+    hasEvidence: flags.evidence,
+    isVerbose: showsDetails(flags),
+  });
+  printProse(context, screen);
+
+  const disks = showsDetails(flags) ? renderPresentDisks(nodes, { observation: ofSelected, plan }, colours) : undefined;
+  if (disks !== undefined) printProse(context, `\n${disks}`);
+
+  const boots = renderBoots(unfinishedBoots(report.boots, ofSelected), wallClock.now());
+  if (boots !== undefined) printProse(context, `\n${boots}`);
+}
+
+function showsDetails({ verbose, evidence }: StatusFlags): boolean {
+  return verbose || evidence;
 }
 
 /** Older network boots are not shown. */

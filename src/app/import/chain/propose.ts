@@ -42,41 +42,91 @@ const RELEVANT_FILE =
  * without that one. What cannot be read becomes a note, and never fails the import.
  */
 export async function writeWithChain<Written extends CheckedFile>(
-  { name, kubernetes, addons, readClone }: ChainInput,
+  input: ChainInput,
   write: (addons: RunningAddons) => Promise<Written>,
 ): Promise<Written> {
-  if (kubernetes === undefined) return write(addons ?? NO_ADDONS);
+  const { kubernetes, addons = NO_ADDONS } = input;
+  if (kubernetes === undefined) return write(addons);
+
+  const repository = await readRepository(input, kubernetes);
+  const refusals: Refusal[] = [];
+
+  for (;;) {
+    const written = await write(await proposeAddons(addons, repository, refusals));
+
+    const refusal = refusedHelmfile(written, repository.clone);
+    if (refusal === undefined || refusals.some(({ file }) => file === refusal.file)) return written;
+    refusals.push(refusal);
+  }
+}
+
+/** A helmfile that the check of the written file has refused. */
+interface Refusal {
+  readonly file: string;
+  readonly why: string;
+}
+
+/** What the Git repository around the new file says. It is read once for all attempts. */
+interface Repository {
+  readonly clone: Clone | undefined;
+  readonly documents: readonly GitDocument[];
+  readonly found: Found;
+  readonly keySecrets: ReturnType<typeof keySecretsOf>;
+  /** These notes say what could not be read. */
+  readonly notes: readonly ImportNote[];
+}
+
+async function readRepository(
+  { name, addons, readClone }: ChainInput,
+  kubernetes: EffectiveKubernetes,
+): Promise<Repository> {
   const notes: ImportNote[] = [];
   const clone = await unlessUnreadable('the repository', notes, () => readClone?.());
   const files = clone?.files ?? new Map<string, string>();
   const documents = [...files].flatMap(([file, text]) => (RELEVANT_FILE.test(text) ? documentsOf(file, text) : []));
-  const built = await unlessUnreadable('the repository', notes, () => readRepositoryCharts(files));
-  const found: Found = {
-    kubernetes,
-    addons,
-    inGit: deployedCharts(built?.documents ?? [], files),
-    near: `${clone?.home ?? ''}/${name}`,
-  };
-  const keys = built === undefined ? [] : keySecretsOf(built);
-  for (const refused: string[] = []; ;) {
-    const own = [...notes];
-    const onLost = (why: string): void => void own.push(lostNote('the helmfile', why));
-    const ofCharts =
-      (await unlessUnreadable('the helmfile', own, () => clone && linksOfHelmfiles(clone, found, refused, onLost))) ??
-      linksOfCharts(found);
-    const links = withFluxInstance(ofCharts, found, documents, own);
-    const isEmpty = links.crds.length + links.releases.length === 0;
-    const chain = { links, clone, secrets: isEmpty ? [] : findSecrets(documents, links.charts, found.near, keys) };
-    const before = addons ?? NO_ADDONS;
-    const proposed = isEmpty ? before : withChain(before, chain, found, documents);
-    const unread = isEmpty && kubernetes.cni.kind !== 'none' ? [] : unreadNotes(chain, refused);
-    const written = await write({ ...proposed, notes: [...proposed.notes, ...own, ...unread] });
-    const refusal = refusedHelmfile(written, clone);
-    if (refusal === undefined || refused.includes(refusal.file)) return written;
-    refused.push(refusal.file);
-    const reason = `${refusal.why}. List what a new cluster needs from it under \`bootstrap\``;
-    notes.push({ kind: 'lost', place: 'bootstrap', what: `the helmfile ${refusal.file}`, reason });
+  const charts = await unlessUnreadable('the repository', notes, () => readRepositoryCharts(files));
+
+  const inGit = deployedCharts(charts?.documents ?? [], files);
+  const found = { kubernetes, addons, inGit, near: `${clone?.home ?? ''}/${name}` };
+
+  return { clone, documents, found, keySecrets: charts === undefined ? [] : keySecretsOf(charts), notes };
+}
+
+/** Returns the add-ons with the proposed chain and all notes. Without CRDs or releases to propose, only notes are added. */
+async function proposeAddons(
+  addons: RunningAddons,
+  repository: Repository,
+  refusals: readonly Refusal[],
+): Promise<RunningAddons> {
+  const { clone, documents, found, keySecrets } = repository;
+  const refused = refusals.map(({ file }) => file);
+  const notes = [...repository.notes, ...refusals.map(refusalNote)];
+
+  // The helmfiles come first. The deployed charts are used if those give no result.
+  const onLost = (why: string): void => void notes.push(lostNote('the helmfile', why));
+  const fromHelmfiles = await unlessUnreadable(
+    'the helmfile',
+    notes,
+    () => clone && linksOfHelmfiles(clone, found, refused, onLost),
+  );
+  const links = withFluxInstance(fromHelmfiles ?? linksOfCharts(found), found, documents, notes);
+
+  if (links.crds.length + links.releases.length === 0) {
+    const lacksCni = found.kubernetes.cni.kind === 'none';
+    const unread = lacksCni ? unreadNotes({ links, clone, secrets: [] }, refused) : [];
+
+    return { ...addons, notes: [...addons.notes, ...notes, ...unread] };
   }
+
+  const chain = { links, clone, secrets: findSecrets(documents, links.charts, found.near, keySecrets) };
+  const proposed = withChain(addons, chain, found, documents);
+
+  return { ...proposed, notes: [...proposed.notes, ...notes, ...unreadNotes(chain, refused)] };
+}
+
+function refusalNote({ file, why }: Refusal): ImportNote {
+  const reason = `${why}. List what a new cluster needs from it under \`bootstrap\``;
+  return { kind: 'lost', place: 'bootstrap', what: `the helmfile ${file}`, reason };
 }
 
 function withChain(
@@ -96,7 +146,7 @@ function withChain(
 }
 
 /** The first helmfile at which `ichor check` finds an error, by its path in the repository. */
-function refusedHelmfile({ cluster, findings }: CheckedFile, clone: Clone | undefined) {
+function refusedHelmfile({ cluster, findings }: CheckedFile, clone: Clone | undefined): Refusal | undefined {
   if (cluster === undefined || clone === undefined) return undefined;
   const refusals = findings.flatMap(({ rule, where, message }) => {
     const item = bootstrapCharts(cluster).find(({ path }) => {
@@ -149,46 +199,48 @@ function bootstrapKeys({ links, secrets, clone }: Chain, documents: readonly Git
 
 function gitOpsKeys(chain: Chain, { addons, inGit }: Found): Fields | undefined {
   const { links, secrets, clone } = chain;
-  const held = inGit.find((one) => links.charts.includes(one) || links.crds.includes(one.name));
-  const tool = Object.keys(addons?.gitops ?? {})[0] ?? toolOf(links) ?? held?.tool;
+  const held = inGit.find((chart) => links.charts.includes(chart) || links.crds.includes(chart.name));
+  const tool = Object.keys(addons?.gitops ?? {})[0] ?? installedTool(links) ?? held?.tool;
   if (tool === undefined) return undefined;
   const replaced = [
-    ...(toolOf(links) === undefined ? [] : INSTALL_KEYS),
+    ...(installedTool(links) === undefined ? [] : INSTALL_KEYS),
     ...(isSelfContained(chain) ? ['repo', 'revision', 'credentials'] : []),
     ...(isSelfContained(chain) && secrets.some(({ name }) => name === 'sops-age') ? ['ageKey'] : []),
   ];
   const kept = Object.entries(mapAt(addons?.gitops, tool)).filter(([key]) => !replaced.includes(key));
   // The path tells this cluster's charts from those of another cluster.
-  const path = optional('path', textAt(syncOf(links), 'path'));
+  const path = optional('path', textAt(fluxInstanceSync(links), 'path'));
   return {
     [tool]: { ...optional('checkout', held && clone && pathFromHome(clone, '')), ...path, ...Object.fromEntries(kept) },
   };
 }
 
-function toolOf({ roles }: Links): string | undefined {
+function installedTool({ roles }: Links): string | undefined {
   return roles.find((role) => role === 'flux' || role === 'argocd');
 }
 
 /** The repository that the chart flux-instance syncs. */
-function syncOf({ charts }: Links): Fields | undefined {
+function fluxInstanceSync({ charts }: Links): Fields | undefined {
   return charts.map(({ source }) => mapAt(source.values, 'instance', 'sync')).find((sync) => 'url' in sync);
 }
 
 /** True if the clone alone starts the sync: it has the repository's address, and its login. */
 function isSelfContained(chain: Chain): boolean {
   const { links } = chain;
-  return syncOf(links) !== undefined && !missingLogin(chain) && links.charts.every(({ file }) => file !== '');
+  return (
+    fluxInstanceSync(links) !== undefined && !missingPullSecret(chain) && links.charts.every(({ file }) => file !== '')
+  );
 }
 
-function missingLogin({ links, secrets }: Chain): string | undefined {
-  const login = textAt(syncOf(links), 'pullSecret') || undefined;
-  return secrets.some(({ name }) => name === login) ? undefined : login;
+function missingPullSecret({ links, secrets }: Chain): string | undefined {
+  const pullSecret = textAt(fluxInstanceSync(links), 'pullSecret') || undefined;
+  return secrets.some(({ name }) => name === pullSecret) ? undefined : pullSecret;
 }
 
 /** True for a note about keys that the chain has replaced. */
 function isOutdated({ place, what }: ImportNote, chain: Chain): boolean {
   if (place === 'network.cni') return chain.links.roles.includes('cni');
-  return place === 'gitops' && (isSelfContained(chain) || (what === 'Flux' && toolOf(chain.links) === 'flux'));
+  return place === 'gitops' && (isSelfContained(chain) || (what === 'Flux' && installedTool(chain.links) === 'flux'));
 }
 
 function chainNotes(chain: Chain, gitops: Fields | undefined): readonly ImportNote[] {
@@ -207,13 +259,21 @@ function chainNotes(chain: Chain, gitops: Fields | undefined): readonly ImportNo
       'no Git repository around the cluster file',
       'an import into your clone also finds helmfiles and SOPS Secrets',
     );
-  const login = missingLogin(chain);
+  const pullSecret = missingPullSecret(chain);
   // Without a checkout, the check of the chain does not see the values that the cluster has shown.
-  if (login !== undefined && textAt(gitops, 'flux', 'checkout') === undefined)
-    note('lost', `the Secret ${login}`, 'Flux fetches with it; list it under `bootstrap.secrets` or `keep.secrets`');
+  if (pullSecret !== undefined && textAt(gitops, 'flux', 'checkout') === undefined)
+    note(
+      'lost',
+      `the Secret ${pullSecret}`,
+      'Flux fetches with it; list it under `bootstrap.secrets` or `keep.secrets`',
+    );
   // The check of the chain reports this for a tool that a release brings.
   for (const [tool, keys] of Object.entries(gitops ?? {}))
-    if (toolOf(links) === undefined && syncOf(links) === undefined && textAt(keys, 'repo') === undefined)
+    if (
+      installedTool(links) === undefined &&
+      fluxInstanceSync(links) === undefined &&
+      textAt(keys, 'repo') === undefined
+    )
       note(
         'lost',
         'the first sync',
