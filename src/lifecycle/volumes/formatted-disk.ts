@@ -1,5 +1,6 @@
 /** Names the disk on which Talos will create a volume, for the plan. A selector that takes the wrong disk shows only here. */
 import { decimalSize } from '../../base/byte-size.ts';
+import type { DeclaredVolume } from '../../images/disks/volume-documents.ts';
 import { read, valueOf, type NodeObservation, type ObservedDisk } from '../../observe/facts/observation.ts';
 import { configOf } from '../core/step/draft.ts';
 import { resolveInstallDisk } from './install-disk.ts';
@@ -10,35 +11,73 @@ import type { VolumeWork } from './volume-work.ts';
 /** `formats` follows the word "format", and `diskModel` describes the disk. */
 export type FormatArguments = { formats?: string; diskModel?: string };
 
-/** Empty if the volume exists, needs no disk, or goes to the disk that the plan names for the install. */
+/** Returns no arguments if the volume exists, needs no disk, or goes to the disk that the plan names for the install. */
 export function formatArguments(work: VolumeWork, { volume, present }: VolumeNeed): FormatArguments {
-  const { match, kind, type, id } = volume;
+  const { match, kind, type } = volume;
   if (match === undefined || kind === 'existing' || type === 'directory' || present?.location !== undefined) return {};
-  const { draft, node, space } = work;
-  const install = draft.steps.find((step) => step.id === `apply-config/${node.name}`);
+
+  const install = work.draft.steps.find(({ id }) => id === `apply-config/${work.node.name}`);
+  if (install === undefined) return formatOnRunningNode(work, volume);
+
   // A machine that does not answer may run already, with all its volumes.
-  if (install?.args['mayRun'] === true) return {};
-  if (install === undefined && work.observed.facts.volumes.kind !== 'read') return {};
-  const observed = install === undefined ? work.observed : asInstalled(work);
-  const paths = matchingDisks(volume, observed) ?? [];
-  const disks = (valueOf(observed.facts.disks) ?? []).filter(({ devPath }) => paths.includes(devPath));
-  const [disk, other] = disks;
-  if (disk === undefined)
-    return install === undefined || match === 'system_disk' ? {} : { formats: `the disk that matches \`${match}\`` };
-  if (install !== undefined && disks.some(({ contents }) => contents.includes(id))) return {};
-  // A whole-disk volume has no label, and mounts the file system that it finds.
-  const isErased = [eraseDisk, eraseHeldDisk]
-    .flatMap((one) => one.among(draft.steps))
-    .some((step) => step.node === node.name && step.args.disk === disk.devPath);
-  if (type === 'disk' && other === undefined && disk.contents.length > 0 && !isErased) return {};
-  if (other !== undefined) return { formats: `one of ${paths.join(', ')}` };
-  const isSystem = valueOf(observed.facts.systemDisk)?.devPath === disk.devPath;
-  if (isSystem && install !== undefined) return {};
-  const isShared = type === 'partition' && (isSystem || space.hasOtherPartitions(disk, id));
-  return { formats: `${isShared ? 'free space of ' : ''}${disk.devPath}`, diskModel: modelOf(disk) };
+  return install.args['mayRun'] === true ? {} : formatAfterInstall(work, volume);
 }
 
-function modelOf({ model, sizeBytes }: ObservedDisk): string {
+function formatOnRunningNode(work: VolumeWork, volume: DeclaredVolume): FormatArguments {
+  if (work.observed.facts.volumes.kind !== 'read') return {};
+  return formatAmong(work, volume, candidateDisks(volume, work.observed));
+}
+
+function formatAfterInstall(work: VolumeWork, volume: DeclaredVolume): FormatArguments {
+  const candidates = candidateDisks(volume, asInstalled(work));
+  const { disks, systemPath } = candidates;
+
+  if (disks.length === 0)
+    return volume.match === 'system_disk' ? {} : { formats: `the disk that matches \`${volume.match}\`` };
+
+  const existsAlready = disks.some(({ contents }) => contents.includes(volume.id));
+  const goesToInstallDisk = disks.length === 1 && disks[0]?.devPath === systemPath;
+
+  return existsAlready || goesToInstallDisk ? {} : formatAmong(work, volume, candidates);
+}
+
+/** The disks that a volume's selector matches. */
+interface Candidates {
+  readonly paths: readonly string[];
+  readonly disks: readonly ObservedDisk[];
+  readonly systemPath: string | undefined;
+}
+
+function candidateDisks(volume: DeclaredVolume, observed: NodeObservation): Candidates {
+  const paths = matchingDisks(volume, observed) ?? [];
+  const disks = (valueOf(observed.facts.disks) ?? []).filter(({ devPath }) => paths.includes(devPath));
+
+  return { paths, disks, systemPath: valueOf(observed.facts.systemDisk)?.devPath };
+}
+
+function formatAmong(
+  work: VolumeWork,
+  { type, id }: DeclaredVolume,
+  { paths, disks, systemPath }: Candidates,
+): FormatArguments {
+  const [disk] = disks;
+  if (disk === undefined) return {};
+  if (disks.length > 1) return { formats: `one of ${paths.join(', ')}` };
+
+  // A whole-disk volume has no label, and mounts the file system that it finds.
+  if (type === 'disk' && disk.contents.length > 0 && !isErasedByPlan(work, disk)) return {};
+
+  const isShared = type === 'partition' && (disk.devPath === systemPath || work.space.hasOtherPartitions(disk, id));
+  return { formats: `${isShared ? 'free space of ' : ''}${disk.devPath}`, diskModel: describeModel(disk) };
+}
+
+function isErasedByPlan({ draft, node }: VolumeWork, { devPath }: ObservedDisk): boolean {
+  return [eraseDisk, eraseHeldDisk]
+    .flatMap((kind) => kind.among(draft.steps))
+    .some((step) => step.node === node.name && step.args.disk === devPath);
+}
+
+function describeModel({ model, sizeBytes }: ObservedDisk): string {
   return [model, decimalSize(sizeBytes)].filter(Boolean).join(', ');
 }
 

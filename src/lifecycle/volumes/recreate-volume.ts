@@ -27,29 +27,24 @@ export interface RecreateOptions {
   readonly wipes?: 'declared' | 'left';
 }
 
+/** Adds the step that erases the volume and creates it anew. If something prevents that, the step is added with the reason in `blockedBy`. */
 export function planVolumeRecreation(work: VolumeWork, need: VolumeNeed, { talos, wipes }: RecreateOptions): void {
   const { draft, node, observed } = work;
   const { present, change, volume } = need;
   if (present === undefined || change?.kind !== 'destroys') return;
-  const isNode = volume.kind === 'system';
-  // Earlier steps may bring the cluster up, so leave this step to the next round.
-  if (
-    isNode &&
-    draft.steps.length > 0 &&
-    whyClusterNotReady(draft.input.cluster, draft.input.observation) !== undefined
-  )
-    return;
-  // The upgrade brings a Talos that can do it, so the obstacle must not stop the upgrade.
-  const isUpgraded = wasPlanned(draft, `upgrade/${node.name}`) && resetDropsPartitions(node.talos);
-  if (isNode && isUpgraded && !resetDropsPartitions(talos)) return;
-  const byHand = whyByHand(work, need, { talos, wipes });
-  const noRoom = wipes === 'left' ? undefined : makeRoom(work, need, { mayErase: byHand === undefined });
-  const blocked = noRoom ?? byHand;
-  if (blocked === undefined) work.space.create(need);
-  const before = draft.steps.filter(
-    (step) => step.node === node.name && ['apply-volumes', 'remake-volume', 'relayout-node'].includes(step.kind),
-  );
-  (isNode ? relayoutNode : remakeVolume).add(draft, {
+
+  const isSystem = volume.kind === 'system';
+  if (isSystem && isRelayoutForLaterRound(work, talos)) return;
+
+  const whyByHand = whyOnlyByHand(work, need, { talos, wipes });
+  const whyNoRoom = wipes === 'left' ? undefined : makeRoom(work, need, { mayErase: whyByHand === undefined });
+  const blockedBy = whyNoRoom ?? whyByHand;
+  if (blockedBy === undefined) work.space.create(need);
+
+  // Offer no manual procedure if there is no room, since it would also lose the data for nothing.
+  const procedure = whyNoRoom === undefined ? change.procedure : [];
+
+  (isSystem ? relayoutNode : remakeVolume).add(draft, {
     node: node.name,
     item: volume.id,
     args: {
@@ -58,28 +53,61 @@ export function planVolumeRecreation(work: VolumeWork, need: VolumeNeed, { talos
       destroys: [volumeText(present)],
       // Require consent for this exact volume. The node's name alone would confirm the loss of everything on the node.
       confirm: `${node.name}/${volume.id}`,
-      // Offer no manual procedure if there is no room, since it would also lose the data for nothing.
-      procedure: noRoom === undefined ? change.procedure.map((line) => fillPlaceholders(line, observed, present)) : [],
+      procedure: procedure.map((line) => fillPlaceholders(line, observed, present)),
       role: node.role,
-      ...(wipes === undefined || present.partition === undefined ? {} : { partition: present.partition }),
-      ...(wipes === 'left' ? { isLeft: true } : typeChangeArguments(work, need)),
-      ...(isNode ? {} : { keepsNode: true }),
-      ...(need.isOnOtherDisk && wipes !== 'left' && { movesTo: matchingDisks(volume, observed)?.join(' or ') }),
-      ...(blocked === undefined ? {} : { blockedBy: blocked }),
+      ...placementArguments(work, need, wipes),
+      ...optional('blockedBy', blockedBy),
     },
     because: change.reasons.join('; '),
     impact: 'destroys',
-    preconditions: [
-      ...(isNode && node.role === 'controlplane'
-        ? ['every control plane is a healthy voter of etcd, and etcd keeps quorum without this node']
-        : []),
-      ...(isNode ? ['its Node is Ready'] : [`no pod uses ${volume.id}`]),
-    ],
+    preconditions: isSystem ? relayoutPreconditions(work) : [`no pod uses ${volume.id}`],
     facts: factDigests(draft, observed, ['volumes', 'config']),
-    waitsFor: [...new Set([...before.map((step) => step.id), ...freeingSteps(work)])],
+    waitsFor: earlierVolumeSteps(work),
     waitingFor: `${volume.id} on ${node.name} to be recreated`,
-    estimateMs: isNode ? ESTIMATES_MS.relayout : ESTIMATES_MS.remakeVolume,
+    estimateMs: isSystem ? ESTIMATES_MS.relayout : ESTIMATES_MS.remakeVolume,
   });
+}
+
+/** True if the steps that are planned already may remove what keeps a system volume from being recreated now. */
+function isRelayoutForLaterRound({ draft, node }: VolumeWork, runningTalos: string): boolean {
+  const { cluster, observation } = draft.input;
+  // Earlier steps may bring the cluster up.
+  if (draft.steps.length > 0 && whyClusterNotReady(cluster, observation) !== undefined) return true;
+
+  // The upgrade brings a Talos that can drop the partition, so the obstacle must not stop the upgrade.
+  return (
+    wasPlanned(draft, `upgrade/${node.name}`) && resetDropsPartitions(node.talos) && !resetDropsPartitions(runningTalos)
+  );
+}
+
+/** Returns the arguments that say where the volume is now, and where it goes. */
+function placementArguments(
+  work: VolumeWork,
+  need: VolumeNeed,
+  wipes: RecreateOptions['wipes'],
+): Pick<RemakeStep['args'], 'partition' | 'isLeft' | 'formerType' | 'movesTo' | 'wipesDisk' | 'keepsNode'> {
+  const { volume, present, isOnOtherDisk } = need;
+
+  return {
+    ...(wipes !== undefined && optional('partition', present?.partition)),
+    ...(wipes === 'left' ? { isLeft: true } : typeChangeArguments(work, need)),
+    ...(volume.kind !== 'system' && { keepsNode: true }),
+    ...(isOnOtherDisk && wipes !== 'left' && optional('movesTo', matchingDisks(volume, work.observed)?.join(' or '))),
+  };
+}
+
+function relayoutPreconditions({ node }: VolumeWork): readonly string[] {
+  const quorum = 'every control plane is a healthy voter of etcd, and etcd keeps quorum without this node';
+  return [...(node.role === 'controlplane' ? [quorum] : []), 'its Node is Ready'];
+}
+
+/** Returns the ids of the node's planned steps that change its volumes or free space. */
+function earlierVolumeSteps(work: VolumeWork): readonly string[] {
+  const changes = work.draft.steps.filter(
+    ({ node, kind }) => node === work.node.name && ['apply-volumes', 'remake-volume', 'relayout-node'].includes(kind),
+  );
+
+  return [...new Set([...changes.map(({ id }) => id), ...freeingSteps(work)])];
 }
 
 /** Plans the erasure of a used disk that the volume goes to. Returns the reason if the volume has no place even so. */
@@ -119,7 +147,7 @@ function whyWrongSlot({ node, observed }: VolumeWork, id: string): string | unde
 }
 
 /** Why the user must recreate the volume manually; undefined if `apply` can do it. */
-function whyByHand(
+function whyOnlyByHand(
   work: VolumeWork,
   need: VolumeNeed,
   { talos, wipes }: { readonly talos: string; readonly wipes: RecreateOptions['wipes'] },

@@ -16,7 +16,12 @@ import {
 import { canonicalJson } from '../../../observe/machine-config/digest.ts';
 import { settingIdsIn, type ConfigDifference } from '../../../observe/machine-config/diff.ts';
 import type { WantedConfig } from '../../../observe/machine-config/wanted-config.ts';
-import { valueOf, type ConfigObservation, type Observation } from '../../../observe/facts/observation.ts';
+import {
+  valueOf,
+  type ConfigObservation,
+  type NodeObservation,
+  type Observation,
+} from '../../../observe/facts/observation.ts';
 import type { LiveObserver } from '../../../observe/observer/cluster-observer.ts';
 import {
   settingProvenance,
@@ -52,59 +57,109 @@ export async function recordApplied(deps: RecordDeps, observation: Observation, 
     const marks = desiredSettingMarks(deps, observation, await readSentSettings(deps.notes));
     await noteSentSettings(deps.notes, marks, deps.stage === 'done');
   }
+
   const session = deps.observer.kubernetes.session();
   if (session === undefined) return;
+
   try {
     await recordVariables(deps, session.objects, signal);
-    const [before, sent] = [await readRecord(session, signal), await readSentSettings(deps.notes)];
-    const stillThere = (settings: AppliedSettings = new Map()): Map<string, ReadonlySet<string>> =>
-      new Map([...settings].filter(([node]) => deps.rendered.has(node)));
-    const [applied, found] = [stillThere(before?.applied), stillThere(before?.found)];
-    for (const seen of observation.nodes) {
-      const { node, facts } = seen;
-      const config = valueOf(facts.config);
-      const wanted = deps.rendered.get(node);
-      if (config === undefined || wanted === undefined) continue;
-      const former =
-        before?.applied.get(recordedName(seen, before)) ?? before?.departed?.get(node) ?? new Set<string>();
-      const own = marksOf(deps, { node, config, wanted }, (mark) => former.has(mark));
-      if (own === undefined) continue;
-      const left = config.differences.filter(isUnrequestedChange);
-      // Keep former file settings that the node still runs or has staged. Running with `--prune` does not mark other settings as coming from
-      // the file.
-      const gone = left.filter(({ change }) => change === 'removed');
-      const stored = (config.unwantedStored ?? []).filter(hasPlace);
-      // With `--prune` the observation sets no `wasFound`, so read that from the record.
-      const history = settingProvenance(seen, before);
-      const isKnown = before?.applied.has(recordedName(seen, before)) === true;
-      const isSent = (one: { readonly place: string }): boolean => sent.has(sentSettingKey(node, markOfPlace(one)));
-      const removing = [...gone, ...stored].filter(
-        (one) => former.has(markOfPlace(one)) || history(one).mayGo === true || (!isKnown && isSent(one)),
-      );
-      const kept = [...(deps.stage === 'begun' ? former : []), ...removing.map(markOfPlace)];
-      const others = left
-        .filter((one) => !removing.includes(one) && (one.wasFound ?? history(one).wasFound))
-        .map(markOfPlace);
-      // Record both names until a rename takes effect, since the user may revert it in the file.
-      const running = valueOf(facts.identity)?.hostname ?? node;
-      const isRenamed = !deps.rendered.has(running) && before?.applied.has(running) === true;
-      for (const name of isRenamed ? [node, running] : [node]) {
-        applied.set(name, new Set([...own.claimed, ...kept.filter((mark) => !own.unsent.has(mark))]));
-        found.set(name, new Set(others));
-      }
-    }
-    const data = writeApplied({
-      applied,
-      found,
-      unconfirmed: unconfirmedMarks(deps, observation, before),
-      values: recordedValues(deps, observation, applied, before),
-      departed: departedNodes(before, applied, observation),
-    });
+
+    const before = await readRecord(session, signal);
+    const sent = await readSentSettings(deps.notes);
+    const data = writeApplied(updatedRecord(deps, observation, { before, sent }));
     if (before !== undefined && canonicalJson(writeApplied(before)) === canonicalJson(data)) return;
+
     await putRecord(session.objects, RECORDS.applied, { data }, { signal });
   } catch {
     signal.throwIfAborted();
   }
+}
+
+/** What earlier runs have recorded. */
+interface History {
+  /** The record in the cluster, if there is one. */
+  readonly before: AppliedRecord | undefined;
+  /** The keys of the settings that this computer has sent. */
+  readonly sent: ReadonlySet<string>;
+}
+
+/** Replaces the entry of each node whose config was read. The other nodes of the file keep their entries. */
+function updatedRecord(deps: RecordDeps, observation: Observation, history: History): AppliedRecord {
+  const { before } = history;
+  const ofNodesInFile = (settings: AppliedSettings = new Map()): Map<string, ReadonlySet<string>> =>
+    new Map([...settings].filter(([node]) => deps.rendered.has(node)));
+  const applied = ofNodesInFile(before?.applied);
+  const found = ofNodesInFile(before?.found);
+
+  for (const seen of observation.nodes) {
+    const entry = nodeEntry(deps, seen, history);
+    if (entry === undefined) continue;
+
+    for (const name of namesToRecord(deps, seen, before)) {
+      applied.set(name, entry.applied);
+      found.set(name, entry.found);
+    }
+  }
+
+  return {
+    applied,
+    found,
+    unconfirmed: unconfirmedMarks(deps, observation, before),
+    values: recordedValues(deps, observation, applied, before),
+    departed: departedNodes(before, applied, observation),
+  };
+}
+
+interface NodeEntry {
+  /** The marks of the settings that came from the file. */
+  readonly applied: ReadonlySet<string>;
+  /** The marks of the settings that the node had already, and that the file does not mention. */
+  readonly found: ReadonlySet<string>;
+}
+
+/** Returns undefined if the node's config was not read, or cannot be compared with the file. */
+function nodeEntry(deps: RecordDeps, seen: NodeObservation, { before, sent }: History): NodeEntry | undefined {
+  const { node } = seen;
+  const config = valueOf(seen.facts.config);
+  const wanted = deps.rendered.get(node);
+  if (config === undefined || wanted === undefined) return undefined;
+
+  const recorded = before?.applied.get(recordedName(seen, before));
+  const former = recorded ?? before?.departed?.get(node) ?? new Set<string>();
+  const current = fileSettingMarks(deps, { node, config, wanted }, (mark) => former.has(mark));
+  if (current === undefined) return undefined;
+
+  const provenance = settingProvenance(seen, before);
+  const cameFromFile = (difference: PlacedDifference): boolean =>
+    former.has(markOfPlace(difference)) ||
+    provenance(difference).mayGo === true ||
+    (recorded === undefined && sent.has(sentSettingKey(node, markOfPlace(difference))));
+
+  // A setting that was deleted from the file stays in the record while the node still runs it, or has it staged.
+  const unrequested = config.differences.filter(isUnrequestedChange);
+  const deletedFromFile = [
+    ...unrequested.filter(({ change }) => change === 'removed'),
+    ...(config.unwantedStored ?? []).filter(hasPlace),
+  ].filter(cameFromFile);
+  const kept = [...(deps.stage === 'begun' ? former : []), ...deletedFromFile.map(markOfPlace)];
+
+  // With `--prune` the observation sets no `wasFound`, so that is read from the record.
+  const found = unrequested.filter(
+    (difference) => !deletedFromFile.includes(difference) && (difference.wasFound ?? provenance(difference).wasFound),
+  );
+
+  return {
+    applied: new Set([...current.claimed, ...kept.filter((mark) => !current.unsent.has(mark))]),
+    found: new Set(found.map(markOfPlace)),
+  };
+}
+
+/** A renamed node is recorded under both names until the rename takes effect, since the user may revert it in the file. */
+function namesToRecord({ rendered }: RecordDeps, { node, facts }: NodeObservation, before?: AppliedRecord): string[] {
+  const running = valueOf(facts.identity)?.hostname ?? node;
+  const isRenamed = !rendered.has(running) && before?.applied.has(running) === true;
+
+  return isRenamed ? [node, running] : [node];
 }
 
 const MAX_DEPARTED = 20;
@@ -151,7 +206,7 @@ function unconfirmedMarks(deps: RecordDeps, { nodes }: Observation, before?: App
     const form = places.size === 0 ? undefined : comparedForm(config, wanted, deps.digest);
     const confirmed = confirmedMarks(before, recordedName(seen, before));
     const lacking = (form === undefined ? [] : settingIdsIn(form))
-      .filter((id) => enclosingIds(id).some((one) => places.has(deps.digest(one))))
+      .filter((id) => enclosingIds(id).some((enclosing) => places.has(deps.digest(enclosing))))
       .map((id) => markOf(deps.digest, id));
     marks.set(node, new Set(lacking.filter((mark) => !confirmed.has(mark))));
   }
@@ -183,7 +238,7 @@ function desiredSettingMarks(
     const marks =
       config === undefined
         ? settingIdsIn(wanted.config).map((place) => markOf(digest, place))
-        : marksOf(deps, { node, config, wanted }, (mark) => sent.has(sentSettingKey(node, mark)))?.claimed;
+        : fileSettingMarks(deps, { node, config, wanted }, (mark) => sent.has(sentSettingKey(node, mark)))?.claimed;
     return (marks ?? []).map((mark) => sentSettingKey(node, mark));
   });
 }
@@ -198,7 +253,7 @@ interface ComparedNode {
  * The marks (short digests of config paths) of the file's current settings, in the config format that the node uses. The file claims a setting
  * only if the node has its value, has it staged or is about to get it, or if the node has an earlier value from the file.
  */
-function marksOf(
+function fileSettingMarks(
   { digest, sending = [] }: MarkDeps,
   { node, config, wanted }: ComparedNode,
   wasClaimed: (mark: string) => boolean,
@@ -210,12 +265,16 @@ function marksOf(
   const underway = new Set([...staged, ...sent]);
   const pending = new Map(
     config.differences
-      .filter((one) => !isUnrequestedChange(one) && one.isInert !== true && !underway.has(one.place))
+      .filter(
+        (difference) =>
+          !isUnrequestedChange(difference) && difference.isInert !== true && !underway.has(difference.place),
+      )
       .map(({ place, change }) => [place, change]),
   );
   const settings = settingIdsIn(form).map((id) => {
     const mark = markOf(digest, id);
-    const changes = pending.size === 0 ? [] : enclosingIds(id).flatMap((one) => pending.get(digest(one)) ?? []);
+    const changes =
+      pending.size === 0 ? [] : enclosingIds(id).flatMap((enclosing) => pending.get(digest(enclosing)) ?? []);
     return { mark, isUnsent: changes.includes('added') || (changes.length > 0 && !wasClaimed(mark)) };
   });
   return {
@@ -224,7 +283,9 @@ function marksOf(
   };
 }
 
-function hasPlace(difference: ConfigDifference): difference is ConfigDifference & { readonly place: string } {
+type PlacedDifference = ConfigDifference & { readonly place: string };
+
+function hasPlace(difference: ConfigDifference): difference is PlacedDifference {
   return difference.place !== undefined;
 }
 

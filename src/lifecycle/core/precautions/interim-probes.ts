@@ -7,7 +7,7 @@ import type { ProbeArguments } from './probe-pods.ts';
 
 export type MakeProbe = (args: ProbeArguments, waitsFor: Texts) => Step;
 
-interface Rollout {
+export interface Rollout {
   /** The steps that may break traffic. */
   readonly risky: readonly Step[];
   readonly canary: string | undefined;
@@ -15,42 +15,94 @@ interface Rollout {
   readonly unproven: Texts;
 }
 
-export function withInterimProbes(
-  steps: readonly Step[],
-  { risky, canary, unproven }: Rollout,
-  makeProbe: MakeProbe,
-): readonly Step[] {
-  const repairs = risky.filter(isRepair);
-  if (canary === undefined && repairs.length === 0) return steps;
-  const onCanary = risky.filter(({ node }) => node !== undefined && node === canary);
+/** Makes each risky step wait for a probe of the repairs and the canary's changes before it. Adds a probe only where no earlier one covers them. */
+export function withInterimProbes(steps: readonly Step[], rollout: Rollout, makeProbe: MakeProbe): readonly Step[] {
+  if (rollout.canary === undefined && !rollout.risky.some(isRepair)) return steps;
+
   const ancestors = ancestorsOf(steps);
-  const [probedRepairs, probedCanary] = [new Set<Step>(), new Set<Step>()];
+  const coverage = new ProbeCoverage(rollout.unproven);
   const ordered: Step[] = [];
-  let inherited = unproven;
   let lastProbe: Texts = [];
+
   for (const step of steps) {
-    const isRisky = risky.includes(step);
-    const isOrdinary = isRisky && !isRepair(step);
-    const isOnOther = isRisky && canary !== undefined && step.node !== undefined && step.node !== canary;
-    const precedes = ({ id }: Step): boolean => ancestors.get(step.id)?.has(id) === true;
-    const repaired = isOrdinary ? repairs.filter(precedes) : [];
-    const tried = isOnOther ? onCanary.filter(precedes) : [];
-    const isHeld = isOnOther && isOrdinary && changeKeys(step).some((key) => unproven.includes(key));
-    const testsCanary = tried.some((one) => !probedCanary.has(one)) || (isHeld && inherited.length > 0);
-    if (testsCanary || repaired.some((one) => !probedRepairs.has(one))) {
-      const releases = [...new Set([...inherited, ...tried.flatMap(changeKeys)])];
-      const args: ProbeArguments = testsCanary ? { when: 'canary', releases } : { when: 'repair' };
-      const probe = makeProbe(args, [...step.waitsFor, ...lastProbe]);
+    const proof = proofNeededBy(step, rollout, ancestors.get(step.id));
+    if (proof === undefined) {
+      ordered.push(step);
+      continue;
+    }
+
+    const missingProbe = coverage.cover(proof);
+    if (missingProbe !== undefined) {
+      const probe = makeProbe(missingProbe, [...step.waitsFor, ...lastProbe]);
       ordered.push(probe);
       lastProbe = [probe.id];
-      if (testsCanary) inherited = [];
-      for (const one of repairs.filter(precedes)) probedRepairs.add(one);
-      for (const one of tried) probedCanary.add(one);
     }
-    const mustWait = isHeld || repaired.length > 0 || tried.length > 0;
-    ordered.push(mustWait ? { ...step, waitsFor: [...step.waitsFor, ...lastProbe] } : step);
+
+    ordered.push({ ...step, waitsFor: [...step.waitsFor, ...lastProbe] });
   }
+
   return ordered;
+}
+
+/** What a probe must have tested before a step may run. */
+interface Proof {
+  /** The repairs that precede the step. */
+  readonly repairs: readonly Step[];
+  /** A step that is itself a repair does not wait for a probe of other repairs. */
+  readonly awaitsRepairs: boolean;
+  /** The canary's steps that precede the step. Only a step on another node has any. */
+  readonly canarySteps: readonly Step[];
+  /** True if the step gives another node a change that the canary got in an earlier run, and that no probe has passed. */
+  readonly spreadsUnproven: boolean;
+}
+
+/** Returns undefined if the step waits for no probe. */
+function proofNeededBy(
+  step: Step,
+  { risky, canary, unproven }: Rollout,
+  ancestorIds: ReadonlySet<string> = new Set(),
+): Proof | undefined {
+  if (!risky.includes(step)) return undefined;
+
+  const earlier = risky.filter(({ id }) => ancestorIds.has(id));
+  const repairs = earlier.filter(isRepair);
+  const awaitsRepairs = !isRepair(step) && repairs.length > 0;
+
+  const followsCanary = canary !== undefined && step.node !== undefined && step.node !== canary;
+  const canarySteps = followsCanary ? earlier.filter(({ node }) => node === canary) : [];
+  const spreadsUnproven = followsCanary && !isRepair(step) && changeKeys(step).some((key) => unproven.includes(key));
+
+  const mustWait = awaitsRepairs || canarySteps.length > 0 || spreadsUnproven;
+  return mustWait ? { repairs, awaitsRepairs, canarySteps, spreadsUnproven } : undefined;
+}
+
+/** Remembers what the probes that are planned so far will have tested. */
+class ProbeCoverage {
+  readonly #repairs = new Set<Step>();
+  readonly #canarySteps = new Set<Step>();
+  /** The keys of the canary's changes from earlier runs. The first probe of the canary tests them all. */
+  #unproven: Texts;
+
+  constructor(unproven: Texts) {
+    this.#unproven = unproven;
+  }
+
+  /** Returns the arguments of the probe that `proof` still lacks, if any, and counts that probe as planned. */
+  cover({ repairs, awaitsRepairs, canarySteps, spreadsUnproven }: Proof): ProbeArguments | undefined {
+    const testsRepair = awaitsRepairs && repairs.some((step) => !this.#repairs.has(step));
+    const testsCanary =
+      canarySteps.some((step) => !this.#canarySteps.has(step)) || (spreadsUnproven && this.#unproven.length > 0);
+    if (!testsRepair && !testsCanary) return undefined;
+
+    for (const step of repairs) this.#repairs.add(step);
+    if (!testsCanary) return { when: 'repair' };
+
+    const releases = [...new Set([...this.#unproven, ...canarySteps.flatMap(changeKeys)])];
+    for (const step of canarySteps) this.#canarySteps.add(step);
+    this.#unproven = [];
+
+    return { when: 'canary', releases };
+  }
 }
 
 /** Names what a step changes, alike on every node: the digests of its settings, or its id without the node. */

@@ -8,8 +8,8 @@ import { isRepair } from '../step/repairs.ts';
 import type { ProbeMemory } from '../step/step-context.ts';
 import { traitsOf } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
-import { changeKeys, withInterimProbes, type MakeProbe } from './interim-probes.ts';
-import { probePods } from './probe-pods.ts';
+import { changeKeys, withInterimProbes, type MakeProbe, type Rollout } from './interim-probes.ts';
+import { probePods, type ProbeArguments } from './probe-pods.ts';
 import { saveEtcd } from './save-etcd.ts';
 
 /**
@@ -19,35 +19,65 @@ import { saveEtcd } from './save-etcd.ts';
 export function withProbes(plan: Plan, input: PlanInput, memory: ProbeMemory = {}, isRollout = true): Plan {
   const risky = plan.steps.filter(affectsTraffic);
   if ((risky.length === 0 && memory.isDue !== true) || plan.steps.some(startsOrEndsCluster)) return plan;
-  const mustPass = plan.steps.some((step) => traitsOf(step).restoresTraffic === true);
-  const probe = probeMaker(input, risky);
-  const hasParts = isRollout && !plan.steps.some(isOfOutage);
-  const canary = hasParts ? input.cluster.limits.canary : undefined;
-  const parts = hasParts
-    ? withInterimProbes(plan.steps, { risky, canary, unproven: memory.canary?.changes ?? [] }, probe)
-    : plan.steps;
-  const onCanary = risky.filter(({ node }) => node !== undefined && node === canary);
-  const isFresh = onCanary.length > 0 || probePods.among(parts).some(({ args }) => args.when === 'repair');
-  const omits = withoutKubelet(input, risky);
-  const before = probe({ when: 'before', ...(isFresh && { isFresh }), ...(omits.length > 0 && { omits }) }, []);
-  const takesBaseline =
-    memory.baseline === undefined && !isTooLate(risky) && !mustPass && whyNoLease(input.observation) === undefined;
-  const changes = takesBaseline ? afterBaseline(parts, before) : parts;
-  const awaited = new Set(changes.flatMap(({ waitsFor }) => waitsFor));
-  // The other nodes follow in a later run, as when their window is closed.
-  const isCanaryAlone = onCanary.length > 0 && risky.every(({ node }) => node === undefined || node === canary);
-  const mayDefer = risky.length === 0 && plan.steps.length > 0 && memory.baseline === undefined;
-  const after = probe(
-    {
-      when: 'after',
-      ...(mustPass && { mustPass }),
-      ...(mayDefer && { mayDefer }),
-      ...(isCanaryAlone && { releases: onCanary.flatMap(changeKeys) }),
-    },
-    changes.flatMap(({ id }) => (awaited.has(id) ? [] : id)),
-  );
-  const steps = [...changes, after];
+
+  const hasInterimProbes = isRollout && !plan.steps.some(isPartOfOutage);
+  const rollout: Rollout = {
+    risky,
+    canary: hasInterimProbes ? input.cluster.limits.canary : undefined,
+    unproven: memory.canary?.changes ?? [],
+  };
+  const makeProbe = probeMaker(input, risky);
+
+  let steps = hasInterimProbes ? withInterimProbes(plan.steps, rollout, makeProbe) : plan.steps;
+  if (memory.baseline === undefined && canTakeBaseline(plan, input, risky))
+    steps = afterBaseline(steps, makeProbe(baselineArguments(steps, rollout, input), []));
+  steps = [...steps, makeProbe(finalArguments(plan, rollout, memory), lastStepIds(steps))];
+
   return { ...plan, steps, estimateMs: criticalPathMs(steps) };
+}
+
+function canTakeBaseline(plan: Plan, { observation }: PlanInput, risky: readonly Step[]): boolean {
+  return !isTooLateForBaseline(risky) && !endsOutage(plan) && whyNoLease(observation) === undefined;
+}
+
+/** Returns the arguments of the probe that runs before the changes. */
+function baselineArguments(steps: readonly Step[], rollout: Rollout, input: PlanInput): ProbeArguments {
+  const isFresh =
+    stepsOnCanary(rollout).length > 0 || probePods.among(steps).some(({ args }) => args.when === 'repair');
+  const omits = nodesWithoutKubelet(input, rollout.risky);
+
+  return { when: 'before', ...(isFresh && { isFresh }), ...(omits.length > 0 && { omits }) };
+}
+
+/** Returns the arguments of the probe that runs after all other steps. */
+function finalArguments(plan: Plan, rollout: Rollout, { baseline }: ProbeMemory): ProbeArguments {
+  const { risky, canary } = rollout;
+  const mayDefer = risky.length === 0 && plan.steps.length > 0 && baseline === undefined;
+
+  // If only the canary changes, the other nodes follow in a later run, as they do when their window is closed.
+  const onCanary = stepsOnCanary(rollout);
+  const isCanaryAlone = onCanary.length > 0 && risky.every(({ node }) => node === undefined || node === canary);
+
+  return {
+    when: 'after',
+    ...(endsOutage(plan) && { mustPass: true }),
+    ...(mayDefer && { mayDefer }),
+    ...(isCanaryAlone && { releases: onCanary.flatMap(changeKeys) }),
+  };
+}
+
+function stepsOnCanary({ risky, canary }: Rollout): readonly Step[] {
+  return risky.filter(({ node }) => node !== undefined && node === canary);
+}
+
+function endsOutage({ steps }: Plan): boolean {
+  return steps.some((step) => traitsOf(step).restoresTraffic === true);
+}
+
+/** Returns the ids of the steps for which no other step waits. */
+function lastStepIds(steps: readonly Step[]): readonly string[] {
+  const awaited = new Set(steps.flatMap(({ waitsFor }) => waitsFor));
+  return steps.map(({ id }) => id).filter((id) => !awaited.has(id));
 }
 
 function probeMaker(input: PlanInput, risky: readonly Step[]): MakeProbe {
@@ -72,12 +102,12 @@ function probeMaker(input: PlanInput, risky: readonly Step[]): MakeProbe {
 }
 
 /** A baseline after the change would excuse whatever it has broken. */
-function isTooLate(risky: readonly Step[]): boolean {
-  return risky.length === 0 || risky.map(traitsOf).some((one) => one.endsEarlierRun && one.affectsTraffic);
+function isTooLateForBaseline(risky: readonly Step[]): boolean {
+  return risky.length === 0 || risky.map(traitsOf).some((traits) => traits.endsEarlierRun && traits.affectsTraffic);
 }
 
 /** Such a Node stays Ready for a while, and its repair would wait for a pod that never starts. */
-function withoutKubelet({ observation }: PlanInput, risky: readonly Step[]): readonly string[] {
+function nodesWithoutKubelet({ observation }: PlanInput, risky: readonly Step[]): readonly string[] {
   return observation.nodes
     .filter(({ node }) => risky.some((step) => step.node === node && isRepair(step)))
     .filter((seen) => laggingComponents(seen).some(({ part }) => part === 'kubelet' || part === 'cri'))
@@ -85,7 +115,7 @@ function withoutKubelet({ observation }: PlanInput, risky: readonly Step[]): rea
 }
 
 /** Traffic is expected to fail until the last step of a planned outage. */
-function isOfOutage(step: Step): boolean {
+function isPartOfOutage(step: Step): boolean {
   const { sharesOutage, beginsOutageMs, continuesOutage, restoresTraffic } = traitsOf(step);
   return [sharesOutage, beginsOutageMs, continuesOutage, restoresTraffic].some(Boolean);
 }
