@@ -46,39 +46,73 @@ export interface AddonQuery {
 }
 
 export async function readLiveAddon(server: ObjectServer, query: AddonQuery, signal: AbortSignal): Promise<LiveAddon> {
-  const { name, recipe, workloads } = query;
+  const { name, recipe } = query;
   const kinds = new KindResolver(server);
   const inventory = await readInventory(server, name, { signal });
-  const candidates = workloads.filter((workload) => recipe !== undefined && isMainWorkload(recipe, workload));
-  // Another namespace may have an Argo CD of its own.
-  const main =
-    recipe && (candidates.find(({ metadata }) => metadata.namespace === recipe.source.namespace) ?? candidates[0]);
+  const main = findMainWorkload(query);
+
   const history = await findHistory(server, candidateReleases(inventory, recipe, main), signal);
   const release = runningRevision(history);
   const released = release ? await findReleaseObjects(kinds, releaseOutline(release), release.namespace, signal) : [];
-  const { objects: listed = [], foreign = [] } = (query.isLeftToGit === true ? undefined : inventory) ?? {};
-  const manifests = listed.length === 0 ? [] : await readAppliedManifests(server, name, { signal });
-  const applied = new Map(manifests.map((object) => [objectKey(referenceOf(object)), object]));
-  const inRelease = new Set(released.map(({ reference }) => objectKey(reference)));
-  const plain = await Promise.all(
-    listed
-      .filter((object) => !inRelease.has(objectKey(object)))
-      .map(async (object) => ({ ...(await kinds.find(object, { signal })), applied: applied.get(objectKey(object)) })),
-  );
-  const given = await Promise.all(foreign.map((object) => kinds.find(object, { signal })));
-  const addon = { name, inventory, release, latest: history.at(-1), released, plain };
+
+  const listed = query.isLeftToGit === true ? undefined : inventory;
+  const plain = await findPlainObjects({ server, kinds, signal }, name, listed?.objects ?? [], released);
+  const foreign = await Promise.all((listed?.foreign ?? []).map((object) => kinds.find(object, { signal })));
+
   const core = [
     ...(main === undefined ? [] : [main]),
     ...(release === undefined && recipe !== undefined ? await plainFluxInstance(recipe, kinds, signal) : []),
-    ...released.flatMap(({ live }) => live ?? []).filter(({ kind }) => !NEVER_PRUNED.has(kind)),
-    ...[...plain, ...given].flatMap(({ live }) => live ?? []).filter(({ kind }) => isCoreKind(kind)),
+    ...existing(released).filter(({ kind }) => !NEVER_PRUNED.has(kind)),
+    ...existing([...plain, ...foreign]).filter(({ kind }) => isCoreKind(kind)),
   ];
+  const addon = { name, inventory, release, latest: history.at(-1), released, plain };
   const otherOwner = recipe !== undefined && runsNoPods(recipe) ? undefined : findOtherOwner(addon, core);
   const version =
     main && release === undefined && hasUnversionedManifests(recipe)
       ? workloadVersion(main)
       : runningVersion({ ...addon, otherOwner }, core);
-  return { ...addon, core: [...new Map(core.map((live) => [live.metadata.uid, live])).values()], otherOwner, version };
+
+  return { ...addon, core: withoutDuplicates(core), otherOwner, version };
+}
+
+/** Prefers a workload in the add-on's own namespace, since another namespace may have an Argo CD of its own. */
+function findMainWorkload({ recipe, workloads }: AddonQuery): LiveObject | undefined {
+  if (recipe === undefined) return undefined;
+
+  const candidates = workloads.filter((workload) => isMainWorkload(recipe, workload));
+  return candidates.find(({ metadata }) => metadata.namespace === recipe.source.namespace) ?? candidates[0];
+}
+
+/** Looks up the `listed` objects that are not in the Helm release, each with the manifest that was last applied. */
+async function findPlainObjects(
+  {
+    server,
+    kinds,
+    signal,
+  }: { readonly server: ObjectServer; readonly kinds: KindResolver; readonly signal: AbortSignal },
+  addon: string,
+  listed: Inventory['objects'],
+  released: readonly AddonObject[],
+): Promise<readonly AddonObject[]> {
+  if (listed.length === 0) return [];
+
+  const manifests = await readAppliedManifests(server, addon, { signal });
+  const applied = new Map(manifests.map((object) => [objectKey(referenceOf(object)), object]));
+  const inRelease = new Set(released.map(({ reference }) => objectKey(reference)));
+
+  return Promise.all(
+    listed
+      .filter((object) => !inRelease.has(objectKey(object)))
+      .map(async (object) => ({ ...(await kinds.find(object, { signal })), applied: applied.get(objectKey(object)) })),
+  );
+}
+
+function existing(objects: readonly FoundObject[]): readonly LiveObject[] {
+  return objects.flatMap(({ live }) => live ?? []);
+}
+
+function withoutDuplicates(objects: readonly LiveObject[]): readonly LiveObject[] {
+  return [...new Map(objects.map((live) => [live.metadata.uid, live])).values()];
 }
 
 /** The object of the chart flux-instance, where Git has it as a plain manifest. That chart has no workload to tell its owner. */

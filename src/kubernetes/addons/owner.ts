@@ -27,37 +27,69 @@ export const ADDON_ANNOTATION = RECORDS.addon.name;
 export function ownerOf({ metadata }: Pick<LiveObject, 'metadata'>, { isMarkEnough = false } = {}): Owner {
   const { labels = {}, annotations = {} } = metadata;
   const managers = [...new Set(objects(metadata['managedFields']).flatMap((entry) => text(entry, 'manager') ?? []))];
-  const isManagedBy = (...names: readonly string[]): boolean => managers.some((manager) => names.includes(manager));
-  const fluxName = (controller: string): string | undefined => {
-    const name = labels[`${controller}.toolkit.fluxcd.io/name`];
-    const namespace = labels[`${controller}.toolkit.fluxcd.io/namespace`] ?? 'flux-system';
-    return name === undefined ? undefined : `${namespace}/${name}`;
-  };
-  const release = fluxName('helm');
-  if (release !== undefined && (isMarkEnough || isManagedBy('helm-controller')))
-    return { kind: 'flux', by: 'HelmRelease', name: release };
-  const kustomization = fluxName('kustomize');
-  if (kustomization !== undefined && (isMarkEnough || isManagedBy('kustomize-controller')))
-    return { kind: 'flux', by: 'Kustomization', name: kustomization };
-  const tracking = annotations['argocd.argoproj.io/tracking-id'];
-  const isOfArgo = isManagedBy('argocd-controller', 'argocd-application-controller');
-  if (tracking !== undefined && (isMarkEnough || isOfArgo))
-    return { kind: 'argocd', application: tracking.split(':')[0] ?? tracking };
-  // The tracking label that Argo CD's Helm chart configures.
-  const own = labels['argocd.argoproj.io/instance'];
-  if (own !== undefined && (isMarkEnough || isOfArgo)) return { kind: 'argocd', application: own };
-  // Argo CD's default tracking label before 3.0. Most charts set it too, so it proves nothing alone.
-  const instance = labels['app.kubernetes.io/instance'];
-  if (instance !== undefined && isOfArgo) return { kind: 'argocd', application: instance };
-  const helmRelease = annotations['meta.helm.sh/release-name'];
+  const marks: Marks = { labels, annotations, managers, isMarkEnough };
+
+  return (
+    fluxOwner(marks, 'helm', 'HelmRelease') ??
+    fluxOwner(marks, 'kustomize', 'Kustomization') ??
+    argoCdOwner(marks) ??
+    helmOwner(marks) ??
+    ichorOwner(marks) ??
+    talosOwner(marks) ?? { kind: 'other', managers: managers.filter((manager) => !CONTROLLERS.has(manager)) }
+  );
+}
+
+/** What an object's metadata says about its owner. */
+interface Marks {
+  readonly labels: Readonly<Record<string, string>>;
+  readonly annotations: Readonly<Record<string, string>>;
+  readonly managers: readonly string[];
+  readonly isMarkEnough: boolean;
+}
+
+function fluxOwner(
+  { labels, managers, isMarkEnough }: Marks,
+  controller: 'helm' | 'kustomize',
+  by: 'HelmRelease' | 'Kustomization',
+): Owner | undefined {
+  const name = labels[`${controller}.toolkit.fluxcd.io/name`];
+  if (name === undefined || !(isMarkEnough || managers.includes(`${controller}-controller`))) return undefined;
+
+  const namespace = labels[`${controller}.toolkit.fluxcd.io/namespace`] ?? 'flux-system';
+  return { kind: 'flux', by, name: `${namespace}/${name}` };
+}
+
+function argoCdOwner({ labels, annotations, managers, isMarkEnough }: Marks): Owner | undefined {
+  const isManaged = managers.includes('argocd-controller') || managers.includes('argocd-application-controller');
+  if (!isManaged && !isMarkEnough) return undefined;
+
+  const application =
+    annotations['argocd.argoproj.io/tracking-id']?.split(':')[0] ??
+    // Argo CD's Helm chart configures this tracking label.
+    labels['argocd.argoproj.io/instance'] ??
+    // This was Argo CD's default tracking label before 3.0. Most charts set it too, so it proves nothing alone.
+    (isManaged ? labels['app.kubernetes.io/instance'] : undefined);
+
+  return application === undefined ? undefined : { kind: 'argocd', application };
+}
+
+function helmOwner({ annotations, managers, isMarkEnough }: Marks): Owner | undefined {
+  const release = annotations['meta.helm.sh/release-name'];
+  // Ichor 0.1 and 0.2 wrote Helm's marks themselves, so those prove nothing on an object of an add-on.
+  const trustsMark = isMarkEnough && annotations[ADDON_ANNOTATION] === undefined;
+  if (release === undefined || !(trustsMark || managers.includes(HELM_MANAGER))) return undefined;
+
+  return { kind: 'helm', release: `${annotations['meta.helm.sh/release-namespace'] ?? 'default'}/${release}` };
+}
+
+function ichorOwner({ annotations, managers }: Marks): Owner | undefined {
   const addon = annotations[ADDON_ANNOTATION];
-  // Ichor 0.1 and 0.2 wrote Helm's marks themselves.
-  if (helmRelease !== undefined && ((isMarkEnough && addon === undefined) || isManagedBy(HELM_MANAGER)))
-    return { kind: 'helm', release: `${annotations['meta.helm.sh/release-namespace'] ?? 'default'}/${helmRelease}` };
-  if (addon !== undefined && isManagedBy(FIELD_MANAGER)) return { kind: 'ichor', addon };
-  const inventory = annotations['config.k8s.io/owning-inventory'];
-  if (inventory === 'talos-bootstrap-manifests-inventory' || isManagedBy('talos')) return { kind: 'talos' };
-  return { kind: 'other', managers: managers.filter((manager) => !CONTROLLERS.has(manager)) };
+  return addon !== undefined && managers.includes(FIELD_MANAGER) ? { kind: 'ichor', addon } : undefined;
+}
+
+function talosOwner({ annotations, managers }: Marks): Owner | undefined {
+  const isInInventory = annotations['config.k8s.io/owning-inventory'] === 'talos-bootstrap-manifests-inventory';
+  return isInInventory || managers.includes('talos') ? { kind: 'talos' } : undefined;
 }
 
 /** Built-in field managers, which write to objects of every owner. */

@@ -62,65 +62,94 @@ const HOLD_MS = 10 * 60_000;
 const HOLD_RESET_MS = 60 * 60_000;
 
 export function createBootDecider(options: BootDeciderOptions): BootDecider {
-  /** The time at which each held machine started waiting. */
-  const waitStartTimes = new ExpiringMap<number>(HOLD_RESET_MS);
   const renderScript = createScriptWriter(options.server);
-  const [lead, offlineLead] = [identifyScript(options.server), identifyScript(options.server, true)];
-
-  function waitingSince(machine: BootingMachine): number {
-    const key = machine.mac ?? machine.uuid ?? '';
-    const now = options.now();
-    const since = waitStartTimes.get(key, now) ?? now;
-    waitStartTimes.set(key, since, now);
-    return since;
-  }
+  const hasWaitedLongEnough = createHoldTimer(options);
+  const lead = identifyScript(options.server);
+  const offlineLead = identifyScript(options.server, true);
 
   return {
-    planFor(client) {
-      const found = options.directory().find(client);
-      if (found.kind === 'unknown' && options.unknown === 'ignore') return { kind: 'ignore', why: found.why };
-      const order: BootInstruction =
-        found.kind === 'node' ? bootInstructionFor(options, found.node) : { gives: 'hold', why: found.why };
-      const { gives, why } = order;
-      // A keyless server leaves such a machine to a server that knows its disk. Without any answer, the firmware boots the disk too.
-      if (gives === 'disk') return { kind: options.standalone === 'keyless' ? 'ignore' : 'disk', why };
-      const image = 'target' in order ? signedImage(order.target, client) : undefined;
-      if (image !== undefined) return { kind: 'image', path: image, why: `${why}, with Secure Boot` };
-      if (client.ipxe === undefined && !options.hasFile(client.firmware.file))
-        return {
-          kind: 'ignore',
-          why: `${why}, but iPXE for ${client.firmware.title} (${client.firmware.file}) is missing`,
-        };
-      return { kind: 'script', why };
-    },
+    planFor: (client) => dhcpPlanFor(options, client),
     scriptFor(machine, labels = new Map()) {
       const found = options.directory().find(machine);
-      const profile = options.profileFor?.(found.kind === 'node' ? withListedMac(labels, found.node, machine) : labels);
       if (found.kind === 'node') {
-        const wanted = bootInstructionFor(options, found.node);
-        const usable = 'triesDisk' in wanted ? profileForUnknownDisk(profile) : profile;
-        const order = resolveDeferredImage(options, found.node, wanted, usable);
-        const { gives, why } = order;
-        const text = renderScript(order, usable);
-        return { gives, node: found.node.name, why, text: 'triesDisk' in order ? withDiskFirst(text) : text };
+        const profile = options.profileFor?.(withListedMac(labels, found.node, machine));
+        return scriptForNode(options, found.node, profile, renderScript);
       }
-      const { why } = found;
-      if (profile !== undefined) {
-        const text = profileScript(profile, [], options.server);
-        return {
-          gives: 'talos',
-          why: `it matches groups/${visibleText(profile.group)}.json in the matchbox folder`,
-          text,
-        };
-      }
-      // A router or a USB stick sent this unknown machine here.
-      if (options.unknown === 'ignore') return { gives: 'disk', why, text: diskScript(why) };
-      if (options.now() - waitingSince(machine) >= HOLD_MS)
-        return { gives: 'disk', why: `${why}, and the wait has timed out`, text: diskScript(why) };
-      return { gives: 'hold', why, text: holdScript(why, options.server) };
+
+      const profile = options.profileFor?.(labels);
+      if (profile !== undefined) return scriptForProfile(options, profile);
+
+      return scriptForUnlisted(options, found.why, () => hasWaitedLongEnough(machine));
     },
     leadScript: (isOffline = false) => (isOffline ? offlineLead : lead),
   };
+}
+
+/** Returns a function that says whether a machine has waited for `HOLD_MS`. The first question about a machine starts its timer. */
+function createHoldTimer(options: Pick<BootDeciderOptions, 'now'>): (machine: BootingMachine) => boolean {
+  const startTimes = new ExpiringMap<number>(HOLD_RESET_MS);
+
+  return (machine) => {
+    const key = machine.mac ?? machine.uuid ?? '';
+    const now = options.now();
+    const since = startTimes.get(key, now) ?? now;
+    startTimes.set(key, since, now);
+
+    return now - since >= HOLD_MS;
+  };
+}
+
+function dhcpPlanFor(options: BootDeciderOptions, client: BootClient): BootPlan {
+  const found = options.directory().find(client);
+  if (found.kind === 'unknown' && options.unknown === 'ignore') return { kind: 'ignore', why: found.why };
+
+  const order: BootInstruction =
+    found.kind === 'node' ? bootInstructionFor(options, found.node) : { gives: 'hold', why: found.why };
+  const { gives, why } = order;
+  // A keyless server leaves such a machine to a server that knows its disk. Without any answer, the firmware boots the disk too.
+  if (gives === 'disk') return { kind: options.standalone === 'keyless' ? 'ignore' : 'disk', why };
+
+  const image = 'target' in order ? signedImage(order.target, client) : undefined;
+  if (image !== undefined) return { kind: 'image', path: image, why: `${why}, with Secure Boot` };
+
+  const { title, file } = client.firmware;
+  if (client.ipxe === undefined && !options.hasFile(file))
+    return { kind: 'ignore', why: `${why}, but iPXE for ${title} (${file}) is missing` };
+
+  return { kind: 'script', why };
+}
+
+function scriptForNode(
+  options: BootDeciderOptions,
+  node: BootNode,
+  profile: MatchboxBoot | undefined,
+  renderScript: ScriptWriter,
+): BootScript {
+  const wanted = bootInstructionFor(options, node);
+  const safeProfile = 'triesDisk' in wanted ? profileForUnknownDisk(profile) : profile;
+  const order = resolveDeferredImage(options, node, wanted, safeProfile);
+  const text = renderScript(order, safeProfile);
+
+  return {
+    gives: order.gives,
+    node: node.name,
+    why: order.why,
+    text: 'triesDisk' in order ? withDiskFirst(text) : text,
+  };
+}
+
+function scriptForProfile({ server }: BootDeciderOptions, profile: MatchboxBoot): BootScript {
+  const why = `it matches groups/${visibleText(profile.group)}.json in the matchbox folder`;
+  return { gives: 'talos', why, text: profileScript(profile, [], server) };
+}
+
+/** Returns the script for a machine that neither the cluster file nor a matchbox group knows. */
+function scriptForUnlisted(options: BootDeciderOptions, why: string, hasWaitedLongEnough: () => boolean): BootScript {
+  // This server does not answer such a machine's DHCP request, so a router or a USB drive has sent it here.
+  if (options.unknown === 'ignore') return { gives: 'disk', why, text: diskScript(why) };
+  if (hasWaitedLongEnough()) return { gives: 'disk', why: `${why}, and the wait has timed out`, text: diskScript(why) };
+
+  return { gives: 'hold', why, text: holdScript(why, options.server) };
 }
 
 function bootInstructionFor(options: BootDeciderOptions, node: BootNode): BootInstruction {
@@ -172,7 +201,7 @@ function withListedMac(
   { macs }: BootNode,
   { mac = '', otherMacs = [] }: BootingMachine,
 ): ReadonlyMap<string, string> {
-  const listed = macs.includes(mac) ? undefined : otherMacs.find((one) => macs.includes(one));
+  const listed = macs.includes(mac) ? undefined : otherMacs.find((other) => macs.includes(other));
   return listed === undefined ? labels : new Map(labels).set('mac', listed);
 }
 
@@ -191,19 +220,21 @@ type BootInstruction =
       readonly triesDisk?: true;
     };
 
+type ScriptWriter = (order: BootInstruction, profile: MatchboxBoot | undefined) => string;
+
 /** Caches generated scripts, since machines request the same ones repeatedly. */
-function createScriptWriter(server: string): (order: BootInstruction, profile: MatchboxBoot | undefined) => string {
+function createScriptWriter(server: string): ScriptWriter {
   const written = new WeakMap<BootTarget, Map<string, string>>();
   return (order, profile) => {
     if (!('target' in order)) return order.gives === 'disk' ? diskScript(order.why) : holdScript(order.why, server);
     const { gives, target, args, isInstalled = false } = order;
     // A wipe never boots the matchbox profile, because the server tracks a wipe by the downloads of Ichor's own image files.
     if (profile !== undefined && gives !== 'wipe' && !isInstalled) return profileScript(profile, args, server);
-    const ofTarget = written.get(target) ?? new Map<string, string>();
+    const scripts = written.get(target) ?? new Map<string, string>();
     const key = `${isInstalled} ${args.join(' ')}`;
     const text =
-      ofTarget.get(key) ?? machineScript(withConfigArguments(target, args), server, { madeBy: SERVED_BY, isInstalled });
-    written.set(target, ofTarget.set(key, text));
+      scripts.get(key) ?? machineScript(withConfigArguments(target, args), server, { madeBy: SERVED_BY, isInstalled });
+    written.set(target, scripts.set(key, text));
     return text;
   };
 }

@@ -126,59 +126,100 @@ async function compareNodeConfigs(
   reading: ConfigReading,
   options: CallOptions,
 ): Promise<ConfigObservation> {
-  const { wanted: whole, digest, talos, whyHeldBack, links: readLinks, addresses, isContainer } = reading;
+  const { digest } = reading;
   const active = nodeConfigs.active.text;
-  const { running, nearer } = formsOf(whole, active);
-  const due = nearer.config === whole.released ? undefined : fullVariant(whole);
-  const heldBackBy = due && (await whyHeldBack?.());
-  const wanted = due !== undefined && whyHeldBack !== undefined && heldBackBy === undefined ? due : nearer;
-  const { gates = [] } = whole;
-  const parts =
-    gates.length > 0 && gates.every(({ part }) => active.includes(part))
-      ? { hasHeldParts: true as const }
-      : optional('heldBackBy', heldBackBy);
-  const storedReading = { wanted: whole, running, digest, talos, links: readLinks };
-  // Fast path for the usual case: parsing dominates the cost of observing a hundred nodes.
+  const { running, nearer } = comparableForms(reading.wanted, active);
+  const { wanted, heldParts } = await chooseVariant(reading, nearer, active);
+
+  // Equal texts are the usual case, and are not parsed: parsing dominates the cost of observing a hundred nodes.
   if (running === wanted.config) {
     reading.onConfigs?.({ held: heldTexts(running, nodeConfigs), wanted: running });
-    const unwanted = await compareStagedConfig(nodeConfigs, storedReading);
-    return { ...digestsOf(wanted, { running, config: running, digest }), differences: [], ...parts, ...unwanted };
+    const staged = await compareStagedConfig(nodeConfigs, running, reading);
+
+    return { ...configDigests(wanted, { running, config: running, digest }), differences: [], ...heldParts, ...staged };
   }
-  const { config, differences: all, growing } = nearestComparison(running, wanted, await readLinks?.(), reading.origin);
+
+  const comparison = nearestComparison(running, wanted, await reading.links?.(), reading.origin);
+  const { config, growing } = comparison;
   reading.onConfigs?.({ held: heldTexts(running, nodeConfigs), wanted: config });
-  const differences = isContainer === true ? all.filter((difference) => !isDiskSetting(difference)) : all;
+
+  const { differences, transitions } = await withEffects(session, { running, wanted, comparison }, reading, options);
+  const isRewritten = running !== active;
   const stored = async (): Promise<string> =>
-    inWantedFormat(whole, (await readStoredMachineConfig(session, options))?.text ?? running);
-  const naming =
-    differences.length === 0
-      ? undefined
-      : {
-          talos: await talos(),
-          digest,
-          isDefault: wanted.defaults?.(config),
-          configs: [running, config],
-          wantedTalos: whole.talos,
-        };
-  const pair = naming && { ...naming, running, wanted: config, ephemeral: wanted.ephemeral ?? [] };
-  const named = pair && (await withEtcdEffects(annotateDifferences(differences, pair), { ...pair, addresses }));
-  const transitions = pair ? await readTransitions(session, differences, pair, options) : [];
-  const found = withMemoryEffects(named ?? [], transitions);
+    inWantedFormat(reading.wanted, (await readStoredMachineConfig(session, options))?.text ?? running);
+
   return {
-    ...digestsOf(wanted, { running, config, digest }),
+    ...configDigests(wanted, { running, config, digest }),
     ...(transitions.length > 0 && { transitions }),
     ...(growing.length > 0 && { growing }),
-    differences: running === active ? found : annotateRewritten(found, active, digest),
-    ...parts,
-    ...(running === active ? {} : { isRewritten: true }),
-    ...remnantsOf(running, config, found),
-    ...(found.some(FIREWALL.has) && {
-      firewall: effectiveConfig(configValues(running) ?? []).firewall,
-    }),
-    ...(await compareStagedConfig(nodeConfigs, storedReading)),
-    ...(wanted.imageNeeds === undefined
-      ? {}
-      : await compareImageNeeds({ running, stored, wanted, talos: await talos() })),
+    differences: isRewritten ? annotateRewritten(differences, active, digest) : differences,
+    ...heldParts,
+    ...(isRewritten && { isRewritten }),
+    ...remnantsOf(running, config, differences),
+    ...(differences.some(FIREWALL.has) && { firewall: effectiveConfig(configValues(running) ?? []).firewall }),
+    ...(await compareStagedConfig(nodeConfigs, running, reading)),
+    ...(wanted.imageNeeds && (await compareImageNeeds({ running, stored, wanted, talos: await reading.talos() }))),
   };
+}
+
+interface ChosenVariant {
+  readonly wanted: WantedConfig;
+  readonly heldParts: Pick<ConfigObservation, 'hasHeldParts' | 'heldBackBy'>;
+}
+
+/** Chooses the full config once the node has the prerequisites of its held-back parts, and until then the variant that is nearer to its own. */
+async function chooseVariant(
+  { wanted: whole, whyHeldBack }: ConfigReading,
+  nearer: WantedConfig,
+  active: string,
+): Promise<ChosenVariant> {
+  const full = nearer.config === whole.released ? undefined : fullVariant(whole);
+  const heldBackBy = full && (await whyHeldBack?.());
+  const isDue = full !== undefined && whyHeldBack !== undefined && heldBackBy === undefined;
+
+  const { gates = [] } = whole;
+  const hasHeldParts = gates.length > 0 && gates.every(({ part }) => active.includes(part));
+
+  return {
+    wanted: isDue ? full : nearer,
+    heldParts: hasHeldParts ? { hasHeldParts } : optional('heldBackBy', heldBackBy),
+  };
+}
+
+interface ComparedConfigs {
+  readonly running: string;
+  readonly wanted: WantedConfig;
+  readonly comparison: Comparison;
+}
+
+/** Says of each difference how it takes effect on this node. Without differences, nothing is read from the node. */
+async function withEffects(
+  session: Pick<ResourceCalls, 'getResource' | 'listResources'>,
+  { running, wanted, comparison }: ComparedConfigs,
+  reading: ConfigReading,
+  options: CallOptions,
+): Promise<Required<Pick<ConfigObservation, 'differences' | 'transitions'>>> {
+  const relevant =
+    reading.isContainer === true
+      ? comparison.differences.filter((difference) => !isDiskSetting(difference))
+      : comparison.differences;
+  if (relevant.length === 0) return { differences: [], transitions: [] };
+
+  const context = {
+    talos: await reading.talos(),
+    digest: reading.digest,
+    isDefault: wanted.defaults?.(comparison.config),
+    configs: [running, comparison.config],
+    wantedTalos: reading.wanted.talos,
+    running,
+    wanted: comparison.config,
+    ephemeral: wanted.ephemeral ?? [],
+  };
+  const { addresses } = reading;
+  const annotated = await withEtcdEffects(annotateDifferences(relevant, context), { ...context, addresses });
+  const transitions = await readTransitions(session, relevant, context, options);
+
+  return { differences: withMemoryEffects(annotated, transitions), transitions };
 }
 
 function heldTexts(running: string, { active, persistent }: HeldMachineConfigs): readonly string[] {
@@ -198,24 +239,20 @@ export function annotateRewritten(
   active: string,
   digest: Digest,
 ): readonly ConfigDifference[] {
-  const placesOf = once(() => formerPlacesIn(active));
+  const formerPlacesFinder = once(() => formerPlacesIn(active));
   return differences.map((difference) => {
     if (difference.change === 'removed')
-      return { ...difference, formerPlaces: placesOf()(difference).map((place) => digest(place)) };
+      return { ...difference, formerPlaces: formerPlacesFinder()(difference).map((place) => digest(place)) };
     const isForNew = difference.isDefault === true && difference.change === 'added' && isWholeDocument(difference);
     return isForNew ? { ...difference, wasFound: true } : difference;
   });
 }
 
-interface StoredReading extends Omit<ConfigReading, 'links'> {
-  readonly running: string;
-  readonly links: ConfigReading['links'] | undefined;
-}
-
 /** Compares the config stored for the next boot. Skipped in try mode, which reverts by itself. */
 async function compareStagedConfig(
   nodeConfigs: HeldMachineConfigs,
-  { wanted, running, digest, talos, links }: StoredReading,
+  running: string,
+  { wanted, digest, talos, links }: ConfigReading,
 ): Promise<Pick<ConfigObservation, 'unwantedStored' | 'wantedStored' | 'isStagedByIchor'>> {
   const { active, persistent } = nodeConfigs;
   if (persistent === undefined || persistent.text === active.text || isInTryMode(nodeConfigs)) return {};
@@ -250,22 +287,23 @@ interface AnnotationContext {
   readonly wantedTalos: string | undefined;
 }
 
-const lastNamed = new WeakMap<
+const lastAnnotated = new WeakMap<
   readonly SettingDifference[],
   AnnotationContext & { readonly named: readonly ConfigDifference[] }
 >();
 
 function annotateDifferences(
   differences: readonly SettingDifference[],
-  naming: AnnotationContext,
+  context: AnnotationContext,
 ): readonly ConfigDifference[] {
-  const { talos, digest, isDefault, configs, wantedTalos = talos } = naming;
-  const last = lastNamed.get(differences);
+  const { talos, digest, isDefault, configs, wantedTalos = talos } = context;
+  const last = lastAnnotated.get(differences);
   if (last?.talos === talos && last.digest === digest && last.isDefault === isDefault) return last.named;
   // Talos creates a new manifest's objects itself, so only changed manifests need a sync.
   const manifests = differences.filter(isInlineManifestChange);
   const areNew = manifests.every(
-    (one) => one.change === 'added' && (INLINE_MANIFESTS.is(one) || INLINE_MANIFESTS.isEntry(one)),
+    (difference) =>
+      difference.change === 'added' && (INLINE_MANIFESTS.is(difference) || INLINE_MANIFESTS.isEntry(difference)),
   );
   const effectFor = (difference: Omit<SettingDifference, 'place'>): ChangeEffect => {
     if (changesBoot(difference)) return { kind: 'reset' };
@@ -282,10 +320,12 @@ function annotateDifferences(
       place: digest(place),
     }))
     .map((difference) => markUnknown(difference, unknown))
-    .map((one) =>
-      one.isUnknown && isBehind && one.change !== 'removed' ? { ...one, awaitsUpgrade: true as const } : one,
+    .map((difference) =>
+      difference.isUnknown && isBehind && difference.change !== 'removed'
+        ? { ...difference, awaitsUpgrade: true as const }
+        : difference,
     );
-  lastNamed.set(differences, { ...naming, named: all });
+  lastAnnotated.set(differences, { ...context, named: all });
   return all;
 }
 
@@ -298,7 +338,7 @@ interface Forms {
 /** Caches the last result per wanted config: a run polls each node often, and its config seldom changes. */
 const lastForms = new WeakMap<WantedConfig, Forms & { readonly of: string }>();
 
-function formsOf(whole: WantedConfig, active: string): Forms {
+function comparableForms(whole: WantedConfig, active: string): Forms {
   const last = lastForms.get(whole);
   if (last?.of === active) return last;
   const running = inWantedFormat(whole, active);
@@ -318,7 +358,7 @@ type Digests = Pick<ConfigObservation, 'digest' | 'wantedDigest'>;
 
 const lastDigests = new WeakMap<WantedConfig, { readonly of: DigestInputs; readonly digests: Digests }>();
 
-function digestsOf(wanted: WantedConfig, of: DigestInputs): Digests {
+function configDigests(wanted: WantedConfig, of: DigestInputs): Digests {
   const { running, config, digest } = of;
   const last = lastDigests.get(wanted);
   if (last?.of.running === running && last.of.config === config && last.of.digest === digest) return last.digests;
@@ -365,7 +405,7 @@ function compareForms(
     const configs = { running, wanted: form };
     const growing = growingDocuments(running, form);
     const all = settingDifferences(running, form, ephemeral, { from: origin, to: 'file' }).filter(
-      (one) => !isAddedGrow(one, growing),
+      (difference) => !isAddedGrow(difference, growing),
     );
     const differences = withoutSameMeaning(all, running, form);
     return {

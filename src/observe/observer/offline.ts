@@ -5,7 +5,14 @@
 import { optional } from '../../base/record.ts';
 import { readActiveMachineConfig } from '../../talos-api/resources/machine-config.ts';
 import { annotateRewritten, readConfig } from '../facts/config.ts';
-import { read, unread, valueOf, type NodeObservation, type Observation } from '../facts/observation.ts';
+import {
+  read,
+  unread,
+  valueOf,
+  type ConfigObservation,
+  type NodeObservation,
+  type Observation,
+} from '../facts/observation.ts';
 import { parseConfig } from '../machine-config/canonical.ts';
 import { splitSettingId, type ConfigDifference } from '../machine-config/diff.ts';
 import type { Digest } from '../machine-config/digest.ts';
@@ -72,53 +79,78 @@ export async function recompareConfigs(
 ): Promise<Observation> {
   return {
     ...observation,
-    nodes: await Promise.all(observation.nodes.map((node) => withConfig(node, configs, deps))),
+    nodes: await Promise.all(observation.nodes.map((node) => withRecomparedConfig(node, configs, deps))),
   };
 }
 
-async function withConfig(
+async function withRecomparedConfig(
   seen: NodeObservation,
   { configs, rewritten = {} }: SeenConfigs,
-  { rendered, digest, areConfigsUnredacted = false }: OfflineDeps,
+  deps: OfflineDeps,
 ): Promise<NodeObservation> {
+  const withConfig = (config: NodeObservation['facts']['config']): NodeObservation => ({
+    ...seen,
+    facts: { ...seen.facts, config },
+  });
+
   const running = configs[seen.node];
-  const wanted = rendered.get(seen.node);
+  const wanted = deps.rendered.get(seen.node);
   if (running === undefined || wanted === undefined)
-    return { ...seen, facts: { ...seen.facts, config: unread('its running config is not in the observation') } };
+    return withConfig(unread('its running config is not in the observation'));
+
+  const migrated = needsRewriting(wanted, (kind) => parseConfig(running).has(kind)) ? rewritten[seen.node] : undefined;
+  const comparison = await compareSavedConfig(seen, migrated ?? running, wanted, deps);
+  if (comparison === undefined) return seen;
+
+  const isRewritten = migrated !== undefined;
+  const current = isRewritten
+    ? annotateRewritten(comparison.differences, running, (place) => place)
+    : comparison.differences;
+  const differences = withSavedProvenance(current, valueOf(seen.facts.config)?.differences ?? [], deps);
+
+  return withConfig(read({ ...comparison, differences, ...(isRewritten && { isRewritten }) }, 'a file'));
+}
+
+function compareSavedConfig(
+  seen: NodeObservation,
+  saved: string,
+  wanted: WantedConfig,
+  { digest, areConfigsUnredacted = false }: OfflineDeps,
+): Promise<ConfigObservation | undefined> {
+  const comparable = areConfigsUnredacted ? wanted : redactedWanted(wanted);
+  const node = nodeWith(withHiddenAsWanted(saved, comparable.released ?? comparable.config));
   const talos = async (): Promise<string> => valueOf(seen.facts.talos) ?? 'v1.13.0';
-  const newer = needsRewriting(wanted, (kind) => parseConfig(running).has(kind)) ? rewritten[seen.node] : undefined;
-  const own = areConfigsUnredacted ? wanted : redactedWanted(wanted);
-  const compared = withHiddenAsWanted(newer ?? running, own.released ?? own.config);
-  const origin = areConfigsUnredacted ? 'file' : 'node';
-  const found = await readConfig(nodeWith(compared), { wanted: own, digest, talos, origin }, {});
-  if (found === undefined) return seen;
-  const earlier = valueOf(seen.facts.config)?.differences ?? [];
+
+  return readConfig(node, { wanted: comparable, digest, talos, origin: areConfigsUnredacted ? 'file' : 'node' }, {});
+}
+
+/** Says where each differing setting came from. The record in the cluster is out of reach, so the `saved` differences must tell. */
+function withSavedProvenance(
+  current: readonly ConfigDifference[],
+  saved: readonly ConfigDifference[],
+  { areConfigsUnredacted = false }: OfflineDeps,
+): readonly ConfigDifference[] {
   // Redacted inline manifests all look alike, so only their number can be compared. Ignore even that if the saved observation found that the
   // manifests differed only in text.
   const countsManifests =
-    !areConfigsUnredacted && !earlier.some((one) => one.isInert === true && isInlineManifestChange(one));
-  const all = newer === undefined ? found.differences : annotateRewritten(found.differences, running, (place) => place);
-  const differences = all.map(({ formerPlaces = [], ...difference }) => {
-    const same = earlier.filter(
-      (one) => keyOf(one) === keyOf(difference) || formerPlaces.some((place) => isSettingWithin(place, one)),
+    !areConfigsUnredacted && !saved.some((old) => old.isInert === true && isInlineManifestChange(old));
+
+  return current.map(({ formerPlaces = [], ...difference }) => {
+    const sameSetting = saved.filter(
+      (old) => settingKey(old) === settingKey(difference) || formerPlaces.some((place) => isSettingWithin(place, old)),
     );
-    // Carry `wasFound` over from the saved observation, since it can only be computed from the record in the cluster.
-    if (isUnrequestedChange(difference) && same.some(({ wasFound }) => wasFound === true))
+
+    if (isUnrequestedChange(difference) && sameSetting.some(({ wasFound }) => wasFound === true))
       return { ...difference, wasFound: true as const };
     if (difference.change !== 'removed')
       return countsManifests ? withProvenance(difference, ADDED_ON_NODE) : difference;
+
     // Settings that the old file also lacked were added by somebody else.
-    const foreign = same.filter(({ change, mayGo }) => change === 'removed' && mayGo !== true);
+    const foreign = sameSetting.filter(({ change, mayGo }) => change === 'removed' && mayGo !== true);
     if (foreign.length === 0) return withProvenance(difference, REMOVABLE);
+
     return foreign.some(({ isInert }) => isInert !== true) ? withProvenance(difference, ADDED_ON_NODE) : difference;
   });
-  return {
-    ...seen,
-    facts: {
-      ...seen.facts,
-      config: read({ ...found, differences, ...(newer !== undefined && { isRewritten: true as const }) }, 'a file'),
-    },
-  };
 }
 
 /**
@@ -132,7 +164,7 @@ function isSettingWithin(place: string, difference: ConfigDifference): boolean {
   return isWithinSetting(settingAt(document, list < 0 ? steps : steps.slice(0, list)), outermostList(difference));
 }
 
-function keyOf({ document, path }: ConfigDifference): string {
+function settingKey({ document, path }: ConfigDifference): string {
   return `${document} ${path}`;
 }
 

@@ -62,67 +62,110 @@ export function platformPass(deps: PlatformDeps): ObservationPass {
   };
 }
 
-/** For a plan, also dry-runs the pending changes. */
+/** Reads the add-ons and compares them with the cluster file. For a plan, it also dry-runs the pending changes. */
 export async function readPlatform(
   deps: PlatformDeps,
   session: KubernetesSession,
   isForPlan: boolean,
   signal: AbortSignal,
 ): Promise<PlatformObservation> {
-  const { cluster, addons } = deps;
-  const { objects: server } = session;
-  const dns = configuredDns(cluster);
+  const server = session.objects;
+  const dns = configuredDns(deps.cluster);
   const [workloads, installed, services] = await Promise.all([
     listWorkloads(server, { signal }),
     installedAddons(server, { signal }),
     dns.isOfTalos ? undefined : server.list({ apiVersion: 'v1', plural: 'services' }, { signal }),
   ]);
-  const written = recipesOf(cluster);
-  const { sync, leftToGit } = await readChainOwnership(server, written, installed, signal);
-  // The plan reports an item that cannot be read from Git.
-  const complete = async (recipe: Recipe | undefined): Promise<Recipe | undefined> =>
-    recipe === undefined || addons === undefined || leftToGit.includes(recipe.name)
-      ? recipe
-      : addons.gitItems.complete(recipe, cluster, signal).catch(() => recipe);
-  const named = new Map(written.map((recipe) => [recipe.name, recipe]));
-  const live = await Promise.all(
-    [...new Set([...installed, ...named.keys()])].map(async (name) =>
-      readLiveAddon(
-        server,
-        { name, recipe: await complete(named.get(name)), isLeftToGit: leftToGit.includes(name), workloads },
-        signal,
-      ),
-    ),
-  );
-  const recipes = live.length === 0 ? [] : recipesOf(cluster, live.map(runningAddon));
-  const found = await Promise.all(
-    live.map(async (addon): Promise<Comparison> => {
-      const recipe = recipes.find(({ name }) => name === addon.name);
-      const isLeftToGit = leftToGit.includes(addon.name);
-      const call = { ...deps, session, signal, previews: isForPlan && !isLeftToGit };
-      const { own, foreign } = await compare(addon, recipe, await complete(recipe), call);
-      if (isLeftToGit) return { own: own && withoutDifferences(own), foreign };
-      if (own === undefined || sync === undefined || recipe?.onlySyncs !== true) return { own, foreign };
-      return { own: withChainRoots(own, addon, sync), foreign };
-    }),
-  );
-  const foreignAddons = found.flatMap(({ foreign }) => foreign ?? []);
+
+  const recipes = recipesOf(deps.cluster);
+  const { sync, leftToGit } = await readChainOwnership(server, recipes, installed, signal);
+  const reading: AddonReading = { ...deps, session, signal, isForPlan, sync, leftToGit };
+  const live = await readLiveAddons(reading, { recipes, installed, workloads });
+  const comparisons = await compareAddons(reading, live);
+
+  const foreignAddons = comparisons.flatMap(({ foreign }) => foreign ?? []);
   const products = runningProducts(workloads, (workload) => ownerAmong(live, workload));
   const secondArgoCds = findSecondArgoCds(workloads);
-  // Without a chain no step depends on the sync, so a failed read leaves the add-ons readable.
-  const readsSync = sync === undefined && isForPlan && products.gitOpsTools.length > 0;
-  const { revisions = [] } = (readsSync ? await readFirstSync(server, signal).catch(() => undefined) : sync) ?? {};
+  const synced = await readSyncedRevisions(reading, products.gitOpsTools.length > 0);
   signal.throwIfAborted();
+
   return {
-    addons: found.flatMap(({ own }) => own ?? []),
+    addons: comparisons.flatMap(({ own }) => own ?? []),
     ...(foreignAddons.length > 0 && { foreignAddons }),
     ...(leftToGit.length > 0 && { leftToGit }),
     ...(secondArgoCds.length > 0 && { secondArgoCds }),
-    ...(revisions.length > 0 && { synced: revisions }),
+    ...(synced.length > 0 && { synced }),
     // Talos creates the Service of its CoreDNS together with the Deployment.
     hasDns: services === undefined ? workloads.some(isDnsServer) : servesClusterDns([...services, ...workloads], dns),
     ...products,
   };
+}
+
+interface AddonReading
+  extends PlatformDeps, Pick<Awaited<ReturnType<typeof readChainOwnership>>, 'sync' | 'leftToGit'> {
+  readonly session: KubernetesSession;
+  readonly signal: AbortSignal;
+  readonly isForPlan: boolean;
+}
+
+interface KnownAddons {
+  readonly recipes: readonly Recipe[];
+  /** The names of the add-ons that Ichor has installed. */
+  readonly installed: readonly string[];
+  readonly workloads: readonly LiveObject[];
+}
+
+function readLiveAddons(
+  reading: AddonReading,
+  { recipes, installed, workloads }: KnownAddons,
+): Promise<readonly LiveAddon[]> {
+  const recipesByName = new Map(recipes.map((recipe) => [recipe.name, recipe]));
+  const names = [...new Set([...installed, ...recipesByName.keys()])];
+
+  return Promise.all(
+    names.map(async (name) => {
+      const recipe = await completeFromGit(reading, recipesByName.get(name));
+      const isLeftToGit = reading.leftToGit.includes(name);
+
+      return readLiveAddon(reading.session.objects, { name, recipe, isLeftToGit, workloads }, reading.signal);
+    }),
+  );
+}
+
+function compareAddons(reading: AddonReading, live: readonly LiveAddon[]): Promise<readonly Comparison[]> {
+  const { cluster, sync, leftToGit, isForPlan } = reading;
+  const recipes = live.length === 0 ? [] : recipesOf(cluster, live.map(runningAddon));
+
+  return Promise.all(
+    live.map(async (addon): Promise<Comparison> => {
+      const recipe = recipes.find(({ name }) => name === addon.name);
+      const isLeftToGit = leftToGit.includes(addon.name);
+      const call = { ...reading, previews: isForPlan && !isLeftToGit };
+      const { own, foreign } = await compareAddon(addon, recipe, await completeFromGit(reading, recipe), call);
+
+      if (isLeftToGit) return { own: own && withoutDifferences(own), foreign };
+      if (own === undefined || sync === undefined || recipe?.onlySyncs !== true) return { own, foreign };
+
+      return { own: withChainRoots(own, addon, sync), foreign };
+    }),
+  );
+}
+
+/** Returns the recipe as it is if its item cannot be read from Git. The plan reports that. */
+async function completeFromGit(
+  { addons, cluster, leftToGit, signal }: AddonReading,
+  recipe: Recipe | undefined,
+): Promise<Recipe | undefined> {
+  if (recipe === undefined || addons === undefined || leftToGit.includes(recipe.name)) return recipe;
+  return addons.gitItems.complete(recipe, cluster, signal).catch(() => recipe);
+}
+
+/** Without a bootstrap chain no step depends on the sync, so a failed read gives no revisions, and leaves the add-ons readable. */
+async function readSyncedRevisions({ session, signal, sync, isForPlan }: AddonReading, hasGitOpsTool: boolean) {
+  const isStillToRead = sync === undefined && isForPlan && hasGitOpsTool;
+  const known = isStillToRead ? await readFirstSync(session.objects, signal).catch(() => undefined) : sync;
+
+  return known?.revisions ?? [];
 }
 
 interface Comparison {
@@ -131,15 +174,11 @@ interface Comparison {
 }
 
 /** `recipe` is `written`, completed from Git. */
-async function compare(
+async function compareAddon(
   addon: LiveAddon,
   written: Recipe | undefined,
   recipe: Recipe | undefined,
-  call: PlatformDeps & {
-    readonly session: KubernetesSession;
-    readonly signal: AbortSignal;
-    readonly previews: boolean;
-  },
+  call: AddonReading & { readonly previews: boolean },
 ): Promise<Comparison> {
   const { addons, digest, session, signal } = call;
   const own = await observeAddon(addon, recipe, { server: session.objects, sources: addons?.sources, digest, signal });
