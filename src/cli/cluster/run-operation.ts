@@ -7,6 +7,9 @@ import {
   barringFindings,
   isStopped,
   approvalWarning,
+  confirmText,
+  consentsToCopy,
+  openConsentTokens,
   type NodeDrill,
   type Operation,
   type Plan,
@@ -17,7 +20,7 @@ import { withDeferredWarnings, exitOnErrors, requireClusterAndWarn } from '../cl
 import type { OperationFlags, RebootingFlags } from '../commands/operation.ts';
 import type { IchorContext } from '../context.ts';
 import { Exit } from '../failure.ts';
-import { print, printJson, printProse, say, stderrColours } from '../output.ts';
+import { print, printJson, say, stderrColours } from '../output.ts';
 import { renderDrill } from '../terminal/drill.ts';
 import { renderSuggestedCommand } from '../terminal/line-to-copy.ts';
 import { renderWarningCount } from '../terminal/plan.ts';
@@ -26,15 +29,16 @@ import { createRunView, type RunView } from '../terminal/run-view.ts';
 import { openEnvironment } from '../world.ts';
 import { createYesNoPrompt, askToRun, askYesOrNo, canAsk } from './approval.ts';
 import { RunDoctor } from './ask-doctor.ts';
+import { withClosingWords } from './closing-words.ts';
 import {
   countUnprintedWarnings,
-  withoutPrintedRefusal,
   createPlanPrinter,
-  planText,
-  printPlanFindings,
+  printPreview,
+  withWarningsAsNotes,
   type ShownPlan,
 } from './show-plan.ts';
 import { ConsentQuestions } from './consent-questions.ts';
+import { Said } from '../terminal/said.ts';
 
 export { operations } from '../../lifecycle/subjects.ts';
 
@@ -69,12 +73,34 @@ export async function runOperation(
     prunes: flags.prune === true,
     onFindings: (findings) => exitOnErrors(context, cluster, findings),
   };
-  const planContext = { cluster, goal: operation.goal };
   if (flags.dryRun)
-    return printDryRun(context, flags, { ...planContext, ...(await preview(context, target, operation)) }, options);
+    return withWarningsAsNotes(context, async (host) =>
+      printDryRun(
+        context,
+        flags,
+        { cluster, goal: operation.goal, ...(await preview(host, target, operation)) },
+        options,
+      ),
+    );
+
+  await runOnScreen(context, flags, { target, operation, options });
+}
+
+async function runOnScreen(
+  context: IchorContext,
+  flags: RebootingFlags,
+  {
+    target,
+    operation,
+    options,
+  }: { readonly target: ClusterTarget; readonly operation: Operation; readonly options: RunOperationOptions },
+): Promise<void> {
+  const { cluster } = target;
+  const planContext = { cluster, goal: operation.goal };
+  const said = new Said();
   const { printResult } = options;
   const output = printResult === undefined ? flags.output : 'text';
-  const view = createRunView(context, target.environment.clock, { ...flags, cluster, output });
+  const view = createRunView(context, target.environment.clock, { ...flags, cluster, output, said });
   const doctor = flags.output === 'text' ? new RunDoctor(context, target, view.say) : undefined;
   let drill: NodeDrill | undefined;
   const sink: ClusterTarget['sink'] = (event) => {
@@ -82,12 +108,17 @@ export async function runOperation(
     view.sink(event);
     doctor?.follow(event);
   };
-  const request = { ...createPrompts(context, flags, view, { ...options, planContext }), ...options.request };
-  const result = await operate({ ...context, say: view.say }, { ...target, sink }, operation, request).finally(
-    async () => {
+  let shown: ShownPlan | undefined;
+  const onShown = (plan: ShownPlan): void => void (shown = plan);
+  const request = {
+    ...createPrompts(context, flags, view, { ...options, planContext, onShown, said }),
+    ...options.request,
+  };
+  const result = await withWarningsAsNotes(context, (host) =>
+    operate({ ...host, say: view.say }, { ...target, sink }, operation, request).finally(async () => {
       await doctor?.stop();
       view.close();
-    },
+    }),
   );
   if (result.exit === 3 || result.exit === 5) await doctor?.reportCauses(context.signal);
   const isIdle = result.plan?.steps.length === 0 && result.outcomes.length === 0 && !isStopped(result.plan);
@@ -96,16 +127,17 @@ export async function runOperation(
   if (printResult !== undefined && result.error !== undefined) throw result.error;
   if (flags.output === 'text' && drill !== undefined) print(context, renderDrill(drill));
   if (printResult !== undefined && result.exit === 0) printResult(result);
-  else if (flags.output === 'text')
-    say(
-      context,
-      renderEnding(withoutPrintedRefusal(result), {
-        colours: stderrColours(context),
-        nodes: view.progress().nodes,
-        flags: sameFlags(flags),
-        isUnchanged: isIdle && operation.command === 'ichor apply',
-      }),
-    );
+  else if (flags.output === 'text') {
+    const lacksApproval = request.approve !== undefined && request.askConsent === undefined;
+    const isUnchanged = isIdle && operation.command === 'ichor apply';
+    const ending = {
+      colours: stderrColours(context),
+      nodes: view.progress().nodes,
+      flags: sameFlags(flags),
+      isUnchanged,
+    };
+    say(context, renderEnding(withClosingWords(result, { shown, said, lacksApproval }), ending));
+  }
   if (result.exit !== 0) throw new Exit(result.exit);
 }
 
@@ -120,9 +152,13 @@ function createPrompts(
   context: IchorContext,
   flags: OperationFlags,
   view: RunView,
-  options: RunOperationOptions & { readonly planContext: Pick<ShownPlan, 'cluster' | 'goal'> },
+  options: RunOperationOptions & {
+    readonly planContext: Pick<ShownPlan, 'cluster' | 'goal'>;
+    readonly said: Said;
+    readonly onShown: (shown: ShownPlan) => void;
+  },
 ): OperateRequest {
-  const show = createPlanPrinter(context, flags);
+  const show = createPlanPrinter(context, flags, options.said);
   const { withoutTerminal = 'Add --yes, or preview the plan with --dry-run.' } = options;
   const withViewPaused = async (question: () => Promise<boolean>): Promise<boolean> => {
     const release = view.hold();
@@ -133,21 +169,24 @@ function createPrompts(
   const willAsk = isAsking && options.request?.expected === undefined;
   const questions = new ConsentQuestions(context, options.planContext.cluster.name);
   const onPlan: OperateRequest['onPlan'] = (plan, note, observation) => {
-    questions.noteShown(plan);
+    const shown = { ...options.planContext, plan, note, observation, willAsk };
+    // Without the plan's table of erased data, the question has to name that data.
+    questions.noteShown(shown, flags.output === 'text');
     if (flags.output !== 'text') return;
+
     const release = view.hold();
-    show({ ...options.planContext, plan, note, observation, willAsk });
+    show(shown);
+    options.onShown(shown);
     release();
   };
   // A plan passed with `--plan` counts as approved.
   const isApproved = flags.yes || options.request?.expected !== undefined;
   const approve = async (plan: Plan): Promise<boolean> => {
-    // The question for a consent has not had this warning.
-    const warning = approvalWarning(plan);
-    return (
-      (questions.isApproved && warning === undefined) ||
-      withViewPaused(() => askToRun(context, withoutTerminal, warning))
-    );
+    if (questions.isApproved) return true;
+
+    const tokens = consentsToCopy(openConsentTokens(plan));
+    const instead = tokens.length === 0 ? withoutTerminal : `To run all of it, add ${confirmText(tokens, '--yes')}.`;
+    return withViewPaused(() => askToRun(context, instead, approvalWarning(plan)));
   };
   const approval = isApproved ? { onPlan } : { onPlan, approve };
   if (!isAsking) return approval;
@@ -173,13 +212,7 @@ function printDryRun(
   const isRefused = isStopped(plan) || (plan.steps.length === 0 && barringFindings(plan).length > 0);
   if (flags.output === 'json') printJson(context, { plan, ...optional(noteKey, note) });
   else {
-    printPlanFindings(context, shown);
-    printProse(
-      context,
-      plan.steps.length === 0 && !isRefused
-        ? 'Nothing to do.'
-        : planText(context, context.process.stdout, flags, shown),
-    );
+    printPreview(context, flags, shown, { text: plan.steps.length === 0 && !isRefused ? 'Nothing to do.' : undefined });
     const line = context.words && renderSuggestedCommand(context.words, plan);
     if (line !== undefined) print(context, `\n${line}`);
   }

@@ -64,20 +64,32 @@ export function renderShortFindings(findings: readonly Finding[], colours: Colou
   return renderShort(mergeAcrossNodes(findings), colours);
 }
 
+/** The items of a list of notes. */
+export function renderNoteList(findings: readonly Finding[], colours: Colours): readonly string[] {
+  return withoutRepeats(mergeAcrossNodes(findings)).map((finding) => {
+    const [first, ...rest] = renderFinding(finding, colours).trimEnd().split('\n');
+
+    return [`  - ${first}`, ...rest.map((line) => `  ${line}`)].join('\n');
+  });
+}
+
 function renderShort(findings: readonly Finding[], colours: Colours): string {
-  return findings
-    .map((finding, index) => {
-      if (finding.severity === 'error') return renderFinding(finding, colours);
-      const { frame: _, hint, stops, ...short } = finding;
-      const next = findings[index + 1];
-      const sharesHint = next !== undefined && next.hint === hint && next.severity !== 'error';
-      const sharesStop = sharesHint && next.rule === finding.rule && next.stops !== undefined;
-      return renderFinding(
-        { ...short, ...(!sharesHint && optional('hint', hint)), ...(!sharesStop && optional('stops', stops)) },
-        colours,
-      );
-    })
+  return withoutRepeats(findings)
+    .map((finding) => renderFinding(finding, colours))
     .join('');
+}
+
+/** Takes the source excerpt from all but errors, and a hint or a stop from a finding that shares it with the next. */
+function withoutRepeats(findings: readonly Finding[]): readonly Finding[] {
+  return findings.map((finding, index) => {
+    if (finding.severity === 'error') return finding;
+
+    const { frame: _, hint, stops, ...short } = finding;
+    const next = findings[index + 1];
+    const sharesHint = next !== undefined && next.hint === hint && next.severity !== 'error';
+    const sharesStop = sharesHint && next.rule === finding.rule && next.stops !== undefined;
+    return { ...short, ...(!sharesHint && optional('hint', hint)), ...(!sharesStop && optional('stops', stops)) };
+  });
 }
 
 /** Shows at most `perRule` warnings per rule, so that output stays readable for large clusters. `check` shows all. */

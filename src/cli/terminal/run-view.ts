@@ -6,7 +6,8 @@ import { type IchorContext } from '../context.ts';
 import type { OutputFormat } from '../flags.ts';
 import { say, stderrColours, printJsonLines, redrawLines } from '../output.ts';
 import { renderBoard } from './board.ts';
-import { HEARTBEAT_MS, staysAboveBoard, renderEventLine, renderHeartbeat } from './run-log.ts';
+import { HEARTBEAT_MS, staysAboveBoard, RunLog } from './run-log.ts';
+import { Said } from './said.ts';
 
 export interface RunView {
   readonly sink: EventSink;
@@ -24,17 +25,19 @@ export interface RunViewOptions {
   /** Prints a line for every event, even on a terminal. */
   readonly verbose?: boolean | undefined;
   readonly cluster?: Progress['cluster'];
+  /** What the command has printed before the run. The run adds its own lines. */
+  readonly said?: Said;
 }
 
 export function createRunView(
   context: IchorContext,
   clock: Clock,
-  { output, verbose, cluster }: RunViewOptions,
+  { output, verbose, cluster, said = new Said() }: RunViewOptions,
 ): RunView {
   let progress: Progress = { ...EMPTY_PROGRESS, cluster };
   let isOpen = true;
   let bufferedEvents: RunEvent[] | undefined;
-  const renderer = createRunRenderer(context, { clock, now: () => progress }, { output, verbose });
+  const renderer = createRunRenderer(context, { clock, said, now: () => progress }, { output, verbose });
   const show = (event: RunEvent): void => {
     if (!isOpen) return;
     if (output !== 'json') progress = advance(progress, event);
@@ -63,6 +66,7 @@ export function createRunView(
 
 interface Run {
   readonly clock: Clock;
+  readonly said: Said;
   readonly now: () => Progress;
 }
 
@@ -102,17 +106,18 @@ function createJsonView(context: IchorContext): RunRenderer {
   };
 }
 
-function createPlainView(context: IchorContext, { now, clock }: Run, isVerbose: boolean): RunRenderer {
+function createPlainView(context: IchorContext, { now, clock, said }: Run, isVerbose: boolean): RunRenderer {
+  const log = new RunLog(isVerbose, said);
   let cancel: (() => void) | undefined;
   let isPaused = false;
   const beat = (): void => {
-    const line = isPaused ? undefined : renderHeartbeat(now(), clock.now());
+    const line = isPaused ? undefined : log.heartbeat(now(), clock.now());
     if (line !== undefined) say(context, line);
     cancel = clock.setTimer(HEARTBEAT_MS, beat);
   };
   return {
     sink(event) {
-      const line = renderEventLine(event, now(), isVerbose);
+      const line = log.lineOf(event, now());
       if (line !== undefined) say(context, line);
       if (!isVerbose) cancel ??= clock.setTimer(HEARTBEAT_MS, beat);
     },
@@ -121,9 +126,10 @@ function createPlainView(context: IchorContext, { now, clock }: Run, isVerbose: 
   };
 }
 
-function createLiveView(context: IchorContext, { now, clock }: Run): RunRenderer {
+function createLiveView(context: IchorContext, { now, clock, said }: Run): RunRenderer {
   const { stderr } = context.process;
   const colours = stderrColours(context);
+  const log = new RunLog(false, said);
   let drawn = 0;
   let isPaused = false;
   let isOpen = true;
@@ -151,7 +157,7 @@ function createLiveView(context: IchorContext, { now, clock }: Run): RunRenderer
   });
   return {
     sink(event: RunEvent) {
-      const line = staysAboveBoard(event) ? renderEventLine(event, now()) : undefined;
+      const line = staysAboveBoard(event) ? log.lineOf(event, now()) : undefined;
       if (line === undefined) drawSoon();
       else above(line);
     },

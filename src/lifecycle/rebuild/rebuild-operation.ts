@@ -6,7 +6,7 @@ import { IchorError } from '../../base/errors.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { Cluster } from '../../spec/model.ts';
-import { converge, findUndoneCommits, noteUndoing } from '../apply/index.ts';
+import { converge, findUndoneCommits, noteUndoing, upMessage } from '../apply/index.ts';
 import { applyConfig } from '../bring-up/index.ts';
 import { runSteps, type StepOutcome } from '../core/engine/engine.ts';
 import { planOf } from '../core/plan/finish-plan.ts';
@@ -44,6 +44,7 @@ import {
 } from '../add-ons/index.ts';
 import { memoizeByObject } from '../../base/once.ts';
 import { validateBeforeWipe } from './validate-before-wipe.ts';
+import { NOTHING_CHANGED } from '../../base/no-change.ts';
 
 export interface RebuildWork {
   /** Wipes the whole system disk of bare-metal nodes, which then install from their boot medium. */
@@ -185,7 +186,7 @@ function isWiping({ steps }: Plan): boolean {
 function refuseDuringClusterRebuild({ cluster, observation }: PlanInput): void {
   if (!observation.nodes.some((seen) => rebuildMarkOn(seen) === 'cluster')) return;
   throw new IchorError('refused', `a rebuild of all of ${cluster.name} has not finished`, {
-    hint: 'Nothing was changed. Finish it first: `ichor apply`.',
+    hint: `${NOTHING_CHANGED} Finish it first: \`ichor apply\`.`,
   });
 }
 
@@ -264,5 +265,8 @@ function endingOf(ending: Ending, { input: { cluster }, facts }: Run<Facts>, nod
   const done = facts.isResumed
     ? `the interrupted rebuild of ${node ?? cluster.name} is finished`
     : `${node ?? cluster.name} is rebuilt`;
-  return { ...ending, message: `${done}; ${ending.message}` };
+  // A cluster that is rebuilt is up, unless the ending has more to say.
+  const isPlain = ending.message === upMessage(cluster);
+
+  return { ...ending, message: isPlain ? done : `${done}; ${ending.message}` };
 }

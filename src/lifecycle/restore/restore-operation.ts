@@ -28,6 +28,7 @@ import { planRestore, wipedMemberOf, type RestoreSource } from './plan-restore.t
 import { readRecoverySource, recoveryNote } from './recovery-source.ts';
 import { volumesAfterInstall } from '../volumes/index.ts';
 import { isOtherKubernetesCa, unknownCertificates } from './old-cas.ts';
+import { NOTHING_CHANGED } from '../../base/no-change.ts';
 
 export interface RestoreFacts {
   /** The result of verifying the etcd database that will be restored. */
@@ -192,7 +193,7 @@ async function readControlPlanes(
     const config = node && (await readActiveMachineConfig(node.session, node.options))?.text;
     if (node === undefined || config === undefined)
       throw new IchorError('unreachable', `the config of ${name} cannot be read`, {
-        hint: 'Nothing was changed. Run this again.',
+        hint: `${NOTHING_CHANGED} Run this again.`,
       });
     return { node: name, talos: (await node.session.version(node.options)).tag, config };
   });
@@ -225,7 +226,7 @@ function nodeFindings({ cluster }: PlanInput, { contents, archive }: WholeDataba
     named !== cluster.name &&
       `the backup is of a cluster named ${named}, which has the same secrets as ${cluster.name}`,
     former.length > 0 &&
-      `the backup has Nodes that are not in the cluster file: ${former.join(', ')}. \`ichor remove\` deletes them afterwards`,
+      `the backup has Nodes that are not in the cluster file: ${former.join(', ')}. \`ichor remove NODE\` deletes them afterwards`,
     newer.length > 0 && `the backup has no Node ${newer.join(', ')}: labels and taints that were set by hand are lost`,
   ].flatMap((message) => (message === false ? [] : { ...byRule('backup-differs'), message }));
 }

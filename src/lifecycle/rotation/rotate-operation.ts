@@ -7,10 +7,11 @@ import { planOf } from '../core/plan/finish-plan.ts';
 import type { Ending, Operation, Run } from '../core/runner/operation.ts';
 import { requestConsent, draftOf, type Draft } from '../core/step/draft.ts';
 import { rotationOf, type Rotation } from '../core/step/rotation-tools.ts';
-import { interruptionOf, isUnsent, nodesOfRotation, obstacleOf, planStrayCas } from './rotation-limits.ts';
+import { interruptionsOf, isUnsent, nodesOfRotation, obstacleOf, planStrayCas } from './rotation-limits.ts';
 import { planRotation } from './rotation-steps.ts';
 import { restartWorkloads } from './steps/rotation-objects.ts';
 import { finishSecrets } from './steps/rotation-tasks.ts';
+import { NOTHING_CHANGED } from '../../base/no-change.ts';
 
 export interface RotateOptions {
   readonly secret: SecretName | 'all';
@@ -41,7 +42,7 @@ export function rotate({ secret, dropsOld = false }: RotateOptions): Operation<R
         const obstacle = obstacleOf(change, nodes, rotation);
         if (obstacle === undefined) return true;
         if (secret !== 'all' || (rotation.isResumed && !isUnsent(change, nodes)))
-          throw new IchorError('refused', obstacle.message, { hint: `Nothing was changed. ${obstacle.hint}` });
+          throw new IchorError('refused', obstacle.message, { hint: `${NOTHING_CHANGED} ${obstacle.hint}` });
         const message = `the ${SECRET_TITLES[change.name]} is not rotated: ${obstacle.message}`;
         draft.findings.push({ severity: 'warning', rule: NOT_ROTATED, message, hint: obstacle.hint });
         return false;
@@ -56,7 +57,7 @@ export function rotate({ secret, dropsOld = false }: RotateOptions): Operation<R
         });
       }
       planStrayCas(draft, changes, !rotation.isResumed && !dropsOld);
-      for (const loss of new Set(changes.flatMap((change) => interruptionOf(change, nodes) ?? [])))
+      for (const loss of interruptionsOf(changes, nodes))
         requestConsent(draft, { action: 'interrupt', subject: secret, loss, need: 'required' });
       addBundleWarningsAndConsents(draft, rotation, dropsOld ? changes : []);
       const isStored = dropsOld || (rotation.isResumed && changes.length === rotation.changes.length);
@@ -124,7 +125,7 @@ function endingOf({ plan, facts: { changes, file, copy } }: Run<Rotation>, isAll
       : []),
     ...(isAll
       ? [
-          'Not rotated: the values in your Kubernetes Secrets, the secrets of features, and the age key (`ichor secrets rotate --age`). Older backups still hold the old secrets: rotate again after you restore one onto blank machines.',
+          'Not rotated: the values in your Kubernetes Secrets, the secrets of features, and the age key (`ichor secrets rotate FILE --age KEY`). Older backups still hold the old secrets: rotate again after you restore one onto blank machines.',
         ]
       : []),
   ];

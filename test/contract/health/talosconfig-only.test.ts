@@ -147,14 +147,14 @@ test.each<readonly [string, ForeignSetup]>([
 });
 
 test.each([
-  ['the first endpoint', PLAIN, ['m1'], /✗ talos-\S+: The node does not answer/],
-  ['a worker that only Kubernetes knows', NO_DISCOVERY, ['m4'], /✗ talos-\S+: The node does not answer/],
+  ['the first endpoint', PLAIN, ['m1'], /✗ talos-\S+: The node is unreachable/],
+  ['a worker that only Kubernetes knows', NO_DISCOVERY, ['m4'], /✗ talos-\S+: The node is unreachable/],
   ['two control planes', PLAIN, ['m1', 'm2'], /etcd has no quorum: 1 more control plane must return/],
   [
     'two control planes, without discovery',
     NO_DISCOVERY,
     ['m2', 'm3'],
-    /no quorum[^]*✗ 10.0.7.12, 10.0.7.13: The node does not/,
+    /no quorum[^]*✗ 10.0.7.12, 10.0.7.13: The node is unreachable/,
   ],
 ] as const)('the death of %s is a fault, and the way to import is said once', async (_, setup, dead, said) => {
   const { ask, simulation, wait } = await open(setup);

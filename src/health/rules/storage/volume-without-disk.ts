@@ -1,7 +1,7 @@
 import type { NodeEvidence } from '../../evidence.ts';
 import type { Detection, Rule } from '../../rule.ts';
 import { inVolumes } from '../../search.ts';
-import { conditional, inspect } from '../../remedy.ts';
+import { inspect, thenApply } from '../../remedy.ts';
 
 /** The paths that a node's list of disks is certain to have. */
 const WHOLE_DISK = /^\/dev\/((sd|vd|xvd)[a-z]+|nvme\d+n\d+|disk\/by-id\/(?!.*-part\d+$).+)$/;
@@ -16,8 +16,8 @@ export const volumeWithoutDisk: Rule = {
   settings: ['UserVolumeConfig', 'VolumeConfig'],
   remedy: [
     inspect('ichor discover'),
-    " lists the disks. Reconnect a missing disk, or correct the volume's `disk` in the file, and run ",
-    conditional('ichor apply'),
+    " lists the disks. Reconnect a missing disk, or correct the volume's `disk` in the file",
+    thenApply(),
     '.',
   ],
   texts: { talos: ['no disks matched selector for volume'] },
@@ -38,8 +38,8 @@ function missingUserDisks({ name, config, facts: { disks } }: NodeEvidence): rea
       evidence: [`its disks: ${disks.map(({ devPath }) => devPath).join(', ')}`],
       remedy: [
         inspect('ichor discover'),
-        ' lists the disks. Reconnect the disk, or correct its `device` in the patch, and run ',
-        conditional('ichor apply'),
+        ' lists the disks. Reconnect the disk, or correct its `device` in the patch',
+        thenApply(),
         '.',
       ],
     }));

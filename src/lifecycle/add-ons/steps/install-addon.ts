@@ -113,7 +113,8 @@ export const installAddon = defineStep<InstallStep>({
     if (args.isApplied === true) return args.isUnfinished ? { ...NO_OUTCOME, next: nextText(args) } : NO_OUTCOME;
     const { title, version, origin } = args;
     const charts = origin === undefined ? [] : [{ title: [title, version ?? []].flat().join(' '), origin }];
-    if (args.isUnseen === true) return { does: [`apply ${title} only if it is missing or differs`], charts };
+    if (args.isUnseen === true)
+      return { does: [`apply ${title} only if it is missing or differs`], charts, next: nextText(args) };
     const text = actionText(args);
     return {
       change: args.isUpdate === true ? 'change' : 'add',
@@ -202,7 +203,7 @@ function runsText(args: InstallStep['args'], { installed }: AddonState): string 
   if (addon !== 'gitops') return runs;
   const state = installed?.isSyncSimulated ? 'only simulated' : 'healthy';
   const sync = installed?.unsynced === undefined ? `, and its ${isUpdate ? '' : 'first '}sync is ${state}` : '';
-  return [runs + sync, nextText(args)].filter(Boolean).join('. ');
+  return runs + sync;
 }
 
 /** CNIs whose agents Ichor recognises by name, even if an operator creates them. */

@@ -45,6 +45,7 @@ import { summarizeContents } from '../../../images/disks/foreign.ts';
 import { assertBootable, installerIn } from '../secure-boot.ts';
 import { decimalSize } from '../../../base/byte-size.ts';
 import { reservationObstacles } from '../../config/index.ts';
+import { NOTHING_CHANGED } from '../../../base/no-change.ts';
 
 /**
  * `without` lists new-cluster defaults that this cluster lacks. `rebuilds` adds a rebuild mark to the config. `mayRun` means that the
@@ -228,7 +229,7 @@ function requestsFor(step: ApplyStep, tools: StepTools, machine: Machine | undef
       'refused',
       `${node.name} has booted Talos ${talos}, and Ichor cannot tell which disk its config selects`,
       {
-        hint: `Nothing was changed. Select the install disk by its serial number, or boot an image of ${node.talos}.`,
+        hint: `${NOTHING_CHANGED} Select the install disk by its serial number, or boot an image of ${node.talos}.`,
       },
     );
   const { stored, active } = installerConfigs(config, talos, target.disk.devPath, cards);
@@ -335,8 +336,8 @@ async function dryRunConfig({ name, session, options }: OpenNode, config: string
     throw new IchorError('failed', `${name} refuses its config: ${reason.message}`, {
       cause: reason,
       hint: reason.message.includes('not registered')
-        ? 'Nothing was changed. The machine has booted a Talos that is too old for its config: boot it from a newer image (`ichor image urls`).'
-        : 'Nothing was changed. `ichor render` writes the config that was refused; `ichor check` may show the cause.',
+        ? `${NOTHING_CHANGED} The machine has booted a Talos that is too old for its config: boot it from a newer image (\`ichor image urls\`).`
+        : `${NOTHING_CHANGED} \`ichor render\` writes the config that was refused; \`ichor check\` may show the cause.`,
     });
   }
 }
@@ -346,7 +347,7 @@ function outcome({ impact, args }: ApplyStep): Outcome {
   if (mayRun === true)
     return {
       goal: 'wait for NODES',
-      does: ['then apply what has changed in the file', 'install it only if it answers in maintenance mode'],
+      does: ['then update it', 'or set it up again if it comes back blank'],
     };
   // `/dev/sda: WD Black, serial 2TB1, 2000.4 GB (1863.0 GiB); holds STATE`
   const [, path, model, size] = /^(\S+): (.*?)(?:, serial .*)?, ([\d.]+) GB /.exec(disk) ?? [];
@@ -356,14 +357,15 @@ function outcome({ impact, args }: ApplyStep): Outcome {
     goal: 'add NODES',
     does: [
       impact === 'live' ? 'apply the machine config' : install,
-      ...(args.medium === undefined ? [] : [`use the boot medium’s Talos ${args.medium} only to install`]),
+      ...(args.medium === undefined ? [] : [`use the boot image’s Talos ${args.medium} only to install`]),
       ...(args.endpoint === undefined ? [] : ['join through the old endpoint']),
       ...(kubernetes === undefined ? [] : [`join with Kubernetes ${kubernetes}`]),
       ...(without.length === 0
         ? []
         : [`keep these defaults of new clusters off, as on the other nodes: ${without.join(', ')}`]),
     ],
-    irreversible: hasNoKnownContent && 'the install disk of NODES has no known content; it will be overwritten',
+    overwrites: hasNoKnownContent && `${path ?? 'the install disk'} (looks empty)`,
+    finished: 'machine config sent',
     detail: path === undefined ? undefined : `${model}, ${decimalSize(Number(size) * 1e9)}`,
   };
 }

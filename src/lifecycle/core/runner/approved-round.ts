@@ -2,11 +2,11 @@
 import { BusyError, IchorError } from '../../../base/errors.ts';
 import { groupBy } from '../../../base/node-names.ts';
 import { optional } from '../../../base/record.ts';
-import { consentToken, type Consent } from '../consent/consent.ts';
+import { consentToken, consentTokens, type Consent } from '../consent/consent.ts';
 import { isFirstInstall } from '../consent/install-disks.ts';
 import { firstRefusal, type Violation } from '../plan/invariants.ts';
 import { whyPlanIsStale, withoutSteps, type Plan } from '../plan/plan.ts';
-import { openConsentTokens } from '../plan/open-consents.ts';
+import { consentsToCopy, MissingConsents, openConsentTokens } from '../plan/open-consents.ts';
 import { refusalOf } from '../plan/refusal.ts';
 import { probePods } from '../precautions/probe-pods.ts';
 import { traitsOf, kindOf } from '../step/step-kind.ts';
@@ -17,6 +17,7 @@ import { needsLease, whyNoLease, type Acquisition } from '../engine/run-lease.ts
 import type { EventBody } from '../engine/event.ts';
 import { refusalUnderPods } from './mount-guard.ts';
 import { Approval, isHighImpact } from './approval.ts';
+import { NOTHING_CHANGED } from '../../../base/no-change.ts';
 
 /** No other run can have begun and ended during a shorter prompt. */
 const BRIEF_PROMPT_MS = 1_000;
@@ -230,7 +231,7 @@ function outOfDate(session: Session, why: string, steps: readonly Step[]): Ichor
 }
 
 function doneSoFar({ approval }: Session): string {
-  return approval?.hasBegun === true ? 'The steps of the earlier plan are done.' : 'Nothing was changed.';
+  return approval?.hasBegun === true ? 'The steps of the earlier plan are done.' : NOTHING_CHANGED;
 }
 
 /** Nobody can be asked about a saved plan, so the run finishes its work without the `fresh` steps and their dependents. */
@@ -255,7 +256,24 @@ async function requireConsents(session: Session, reading: Reading, steps: readon
     one.coveredBy ?? (isFirstInstall(reading.plan, one) ? 'install disks' : one.loss);
   if (session.request.askConsent !== undefined) warnIfNoLease(session, reading);
   await promptForEach(session, groupBy(missingConsents(session, reading, 'required'), keyOf).values());
-  refuse(violationsIn(reading, steps));
+  refuseForConsents(violationsIn(reading, steps), reading.plan);
+}
+
+/** The hint also has the consents of the changes that the plan leaves out, so that one more run is enough. */
+function refuseForConsents(violations: readonly Violation[], plan: Plan): void {
+  refuse(violations.filter(({ consent }) => consent === undefined));
+
+  const required = violations.flatMap(({ consent }) => consent ?? []);
+  const optionals = (plan.consents ?? []).filter(({ need }) => need !== 'required');
+  const others = consentsToCopy(openConsentTokens({ ...plan, consents: optionals }));
+  const refusal = firstRefusal(violations, others);
+  if (refusal === undefined) return;
+
+  throw new MissingConsents(refusal.message, {
+    hint: refusal.hint,
+    required,
+    tokens: [...consentTokens(required), ...others],
+  });
 }
 
 function refuse(violations: readonly Violation[]): void {
@@ -284,7 +302,7 @@ async function takeLease(
   if (lease?.kind === 'unwritable' && whyNoLease(input.observation) === undefined) {
     if (operation.withoutLease === 'refused')
       throw new IchorError('unreachable', `\`${operation.command}\` needs the cluster's Lease, and ${lease.why}`, {
-        hint: 'Nothing was changed. `ichor doctor` looks for the cause.',
+        hint: `${NOTHING_CHANGED} \`ichor doctor\` looks for the cause.`,
       });
     request.onNote?.(noLeaseText(lease.why));
   }
