@@ -33,21 +33,14 @@ import {
   unencryptedSystemVolumes,
 } from './encryption-keys.ts';
 import { formatArguments } from './formatted-disk.ts';
-import { growingToSize, growthFindings, waitingFinding, waitingForGrowth } from './growth.ts';
+import { growingToSize, growthFindings } from './growth.ts';
 import { keptFinding, oldVolumes, replacementArguments, type OldVolume } from './old-volumes.ts';
 import { ownerOf, planVolumeRecreation } from './recreate-volume.ts';
 import { applyVolumes } from './steps/apply-volumes.ts';
 import { volumeReady } from './steps/volume-ready.ts';
 import { undeclaredVolumes, volumeArguments, volumeNeeds, volumeText, type VolumeNeed } from './volume-needs.ts';
-import {
-  ambiguousDiskFinding,
-  newMounts,
-  noDiskFinding,
-  noRoomFinding,
-  placeVolumes,
-  planErasures,
-  withoutDisk,
-} from './new-volumes.ts';
+import { newMounts } from './new-volumes.ts';
+import { REFUSALS, VolumeDecisions } from './volume-decisions.ts';
 import { shrinkFindings } from './shrink.ts';
 import { freeingSteps, volumeWork, type VolumeWork } from './volume-work.ts';
 import { isWholeDocument } from '../../talos/settings/setting.ts';
@@ -91,64 +84,100 @@ function planContainerVolumes(work: VolumeWork, declared: readonly DeclaredVolum
   return planWaits(work, volumeNeeds(node, observed, wanted), sent);
 }
 
+/** Plans in this order: the documents that are safe now, the recreations, the volumes in the freed space, the waits, and the removals. */
 function planRunningNodeVolumes(work: VolumeWork, declared: readonly DeclaredVolume[]): readonly Finding[] {
   const { observed, node } = work;
   const talos = valueOf(observed.facts.talos) ?? node.talos;
-  const differences = valueOf(observed.facts.config)?.differences ?? [];
-  const later = laterDocuments(observed, declared);
+  const later = documentsForLaterRun(observed, declared);
   const due = declared.filter(({ document }) => !later.includes(document));
-  const all = volumeNeeds(ownerOf(work, talos), observed, due);
-  const grows = documentsOf(growingToSize(all));
-  const deferred = waitingForGrowth(all);
-  const needs = except(all, [...deferred.keys()]);
-  const held = documentsOf([...deferred.keys()]);
-  const recreated = needs.filter(({ change }) => change?.kind === 'destroys');
-  const missing = needs.filter((need) => need.present?.location === undefined && !recreated.includes(need));
-  const diskless = withoutDisk(work, missing);
-  const ambiguous = planErasures(work, missing);
-  const placeable = missing.filter((need) => !ambiguous.has(need));
-  const postponed = [...placeVolumes(work, placeable).keys()];
-  const volumes = differences.filter(({ document }) => isVolumeDocument(document));
-  const foreign = foreignDocuments(volumes);
-  const withheld = [...foreign, ...documentsOf([...recreated, ...diskless.keys(), ...ambiguous.keys(), ...postponed])];
-  const risks = riskyDocuments(work, needs, withheld);
-  const lackGrow = except(grows, valueOf(observed.facts.config)?.growing ?? []);
-  const differing = [...new Set([...volumes.map(({ document }) => document), ...lackGrow])];
-  const safe = except(differing, [...withheld, ...later, ...held, ...risks.documents]);
-  const old = oldVolumes(work, safe, needs);
-  const refused = [...diskless.keys(), ...ambiguous.keys()];
-  const sent = [...safe, ...documentsOf(recreated)];
-  const isAdding = all.some(({ present }) => present?.phase !== 'ready');
-  // An old volume goes together with its successor, or else after the node's new volumes are ready.
-  const waiting = old.filter(({ successor }) => (successor === undefined ? isAdding : !sent.includes(successor)));
-  const unsent = waiting.map(({ document }) => document);
-  planDocuments(work, except(safe, unsent), { old, grows });
-  for (const need of recreated) planVolumeRecreation(work, need, { talos });
-  // The recreated volumes may have left room for those that did not fit before.
-  const lackingSpace = placeVolumes(work, postponed);
-  refused.push(...lackingSpace.keys());
-  const rest = documentsOf(except(postponed, refused)).filter((document) => differing.includes(document));
-  const replaced = waiting.filter(({ successor = '' }) => rest.includes(successor));
-  planDocuments(work, [...rest, ...replaced.map(({ document }) => document)], { old });
-  const locked = planWaits(work, except(needs, [...recreated, ...refused]), safe);
-  const kept = planRemovals(work, except(waiting, replaced), refused.length + held.length > 0);
+  const decisions = new VolumeDecisions(work, volumeNeeds(ownerOf(work, talos), observed, due));
+  const documents = sortDocuments(work, decisions, later);
+
+  const oldInUse = planSafeDocuments(work, decisions, documents);
+  for (const need of decisions.with('recreate')) planVolumeRecreation(work, need, { talos });
+  const replaced = planVolumesInFreedSpace(work, decisions, documents, oldInUse);
+  const lockedFindings = planWaits(work, decisions.with('provide'), documents.safe);
+  const isIncomplete = decisions.with(...REFUSALS, 'await-growth').length > 0;
+  const kept = planRemovals(work, except(oldInUse, replaced), isIncomplete);
+
   return [
-    ...locked,
-    ...recreated.flatMap((need) => shrinkFindings(work.node, need)),
-    ...[...diskless].map(([need, why]) => noDiskFinding(work, need, why)),
-    ...[...ambiguous].map(([need, why]) => ambiguousDiskFinding(work, need, why)),
-    ...[...lackingSpace].map(([need, why]) => noRoomFinding(work, need, why)),
-    ...kept.map((one) => keptFinding(work, one)),
-    ...risks.findings,
-    ...except(needs, recreated).flatMap((need) => otherDiskFindings(work, need)),
+    ...lockedFindings,
+    ...decisions.with('recreate').flatMap((need) => shrinkFindings(node, need)),
+    ...decisions.findings(...REFUSALS),
+    ...kept.map((volume) => keptFinding(work, volume)),
+    ...documents.riskFindings,
+    ...decisions.without('recreate', 'await-growth').flatMap((need) => otherDiskFindings(work, need)),
     ...formatFindings(node, observed),
-    ...growthFindings(work, needs),
-    ...[...deferred].map(([need, first]) => waitingFinding(work, need, first)),
-    ...undeclaredVolumeFindings(work, declared, [...foreign, ...kept.map(({ document }) => document)]),
+    ...growthFindings(work, decisions.without('await-growth')),
+    ...decisions.findings('await-growth'),
+    ...undeclaredVolumeFindings(work, declared, [...documents.foreign, ...kept.map(({ document }) => document)]),
   ];
 }
 
-function laterDocuments(observed: NodeObservation, declared: readonly DeclaredVolume[]): readonly string[] {
+/** A node's volume documents, by what the plan may do with them. */
+interface VolumeDocuments {
+  /** These documents differ between the node and the file. */
+  readonly differing: readonly string[];
+  /** These differing documents can be sent before any volume is recreated. */
+  readonly safe: readonly string[];
+  /** These documents need `grow`, so that their volumes reach their exact size. */
+  readonly grows: readonly string[];
+  /** These documents differ only in settings that were never in the file. */
+  readonly foreign: readonly string[];
+  /** The ready volumes that the safe documents remove or replace. */
+  readonly old: readonly OldVolume[];
+  readonly riskFindings: readonly Finding[];
+}
+
+function sortDocuments(work: VolumeWork, decisions: VolumeDecisions, later: readonly string[]): VolumeDocuments {
+  const config = valueOf(work.observed.facts.config);
+  const differences = (config?.differences ?? []).filter(({ document }) => isVolumeDocument(document));
+  const grows = documentsOf(growingToSize(decisions.all));
+  const differing = [
+    ...new Set([...differences.map(({ document }) => document), ...except(grows, config?.growing ?? [])]),
+  ];
+
+  const needs = decisions.without('await-growth');
+  const foreign = foreignDocuments(differences);
+  const withheld = [...foreign, ...documentsOf(decisions.without('provide', 'await-growth'))];
+  const risks = riskyDocuments(work, needs, withheld);
+  const awaitingGrowth = documentsOf(decisions.with('await-growth'));
+  const safe = except(differing, [...withheld, ...later, ...awaitingGrowth, ...risks.documents]);
+
+  return { differing, safe, grows, foreign, old: oldVolumes(work, safe, needs), riskFindings: risks.findings };
+}
+
+/** Returns the old volumes that must stay for now. One goes together with its successor, or else after the node's new volumes are ready. */
+function planSafeDocuments(
+  work: VolumeWork,
+  decisions: VolumeDecisions,
+  { safe, old, grows }: VolumeDocuments,
+): readonly OldVolume[] {
+  const arriving = [...safe, ...documentsOf(decisions.with('recreate'))];
+  const isAdding = decisions.all.some(({ present }) => present?.phase !== 'ready');
+  const staying = old.filter(({ successor }) => (successor === undefined ? isAdding : !arriving.includes(successor)));
+
+  const unsent = staying.map(({ document }) => document);
+  planDocuments(work, except(safe, unsent), { old, grows });
+
+  return staying;
+}
+
+/** Sends the volumes for which the recreations have made room, and returns the old volumes that they replace. */
+function planVolumesInFreedSpace(
+  work: VolumeWork,
+  decisions: VolumeDecisions,
+  { differing, old }: VolumeDocuments,
+  oldInUse: readonly OldVolume[],
+): readonly OldVolume[] {
+  const placed = documentsOf(decisions.placeInFreedSpace()).filter((document) => differing.includes(document));
+  const replaced = oldInUse.filter(({ successor = '' }) => placed.includes(successor));
+  planDocuments(work, [...placed, ...replaced.map(({ document }) => document)], { old });
+
+  return replaced;
+}
+
+function documentsForLaterRun(observed: NodeObservation, declared: readonly DeclaredVolume[]): readonly string[] {
   const differences = valueOf(observed.facts.config)?.differences ?? [];
   return [
     ...differences.flatMap(({ document, awaitsUpgrade }) => (awaitsUpgrade ? document : [])),
@@ -158,7 +187,7 @@ function laterDocuments(observed: NodeObservation, declared: readonly DeclaredVo
 }
 
 function except<T>(all: readonly T[], others: readonly T[]): readonly T[] {
-  return all.filter((one) => !others.includes(one));
+  return all.filter((item) => !others.includes(item));
 }
 
 function documentsOf(needs: readonly VolumeNeed[]): readonly string[] {
@@ -166,8 +195,8 @@ function documentsOf(needs: readonly VolumeNeed[]): readonly string[] {
 }
 
 /** Returns the volumes that stay. */
-function planRemovals(work: VolumeWork, old: readonly OldVolume[], isRefused: boolean): readonly OldVolume[] {
-  const removed = isRefused ? [] : old.filter(({ successor }) => successor === undefined);
+function planRemovals(work: VolumeWork, old: readonly OldVolume[], isIncomplete: boolean): readonly OldVolume[] {
+  const removed = isIncomplete ? [] : old.filter(({ successor }) => successor === undefined);
   planDocuments(
     work,
     removed.map(({ document }) => document),
@@ -223,7 +252,9 @@ function foreignDocuments(differences: readonly ConfigDifference[]): readonly st
 function planWaits(work: VolumeWork, needs: readonly VolumeNeed[], sent: readonly string[]): readonly Finding[] {
   const locked: Finding[] = [];
   for (const need of needs.filter(
-    (one) => !isReadyAsDeclared(one) || (one.volume.kind === 'existing' && sent.includes(one.volume.document)),
+    (candidate) =>
+      !isReadyAsDeclared(candidate) ||
+      (candidate.volume.kind === 'existing' && sent.includes(candidate.volume.document)),
   )) {
     const { volume, present } = need;
     if (present !== undefined && isLocked(present) && !sent.includes(volume.document))
@@ -254,8 +285,10 @@ export function planDocuments(
   if (documents.length === 0) return;
   const { draft, node, observed } = work;
   const checks = isLast ? volumeReady.among(draft.steps).filter((step) => step.node === node.name) : [];
-  const removed = (valueOf(observed.facts.config)?.differences ?? []).flatMap((one) =>
-    one.change === 'removed' && isWholeDocument(one) && documents.includes(one.document) ? one.document : [],
+  const removed = (valueOf(observed.facts.config)?.differences ?? []).flatMap((difference) =>
+    difference.change === 'removed' && isWholeDocument(difference) && documents.includes(difference.document)
+      ? difference.document
+      : [],
   );
   const adds = newMounts(work, except(documents, removed));
   const growing = grows.filter((document) => documents.includes(document));
