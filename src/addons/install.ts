@@ -51,49 +51,82 @@ export interface Installation extends HelmRun, InstallOptions {
 /** The part of an add-on that comes from its chart or manifests. */
 type Core = Pick<Addon, 'objects' | 'retains' | 'releases' | 'installRelease' | 'removeRelease'>;
 
+/** Applies the add-on. Of one that has another owner and is not adopted, only the extra objects and Secrets are applied. */
 export async function install(run: Installation): Promise<AddonOutcome> {
-  const { recipe, addon, session, signal, adopts } = run;
-  const { objects: server } = session;
-  const isForeign = addon.otherOwner !== undefined && !adopts;
+  const { recipe, addon, session, signal } = run;
+  const server = session.objects;
+  const isForeign = staysForeign(run);
   const unserved = isForeign ? undefined : await findUnservedKind(run);
   if (unserved !== undefined) return { kind: 'waiting', waitingFor: unserved };
+
   const core = isForeign || recipe.onlySyncs === true ? unchangedCore(addon) : await prepareCore(run);
-  const manifests = [
-    ...core.objects,
-    ...(await withoutSecondSync(isForeign ? extraObjects(recipe) : recipe.objects, run)),
-  ];
-  const secrets = await Promise.all(
-    (recipe.secrets ?? []).map(async (secret) => {
-      const { live } = await new KindResolver(server).find(referenceOf(secretManifest(secret)), { signal });
-      return secretToApply(secret, live, run.sources);
-    }),
-  );
-  const version = isForeign || run.onlyRepairs ? addon.version : wantedVersion(recipe, addon.version);
+  const extras = await withoutSecondSync(isForeign ? extraObjects(recipe) : recipe.objects, run);
+  const manifests = [...core.objects, ...extras];
+  const objects = [...manifests, ...(await secretManifests(run))];
+
   const wanted: Addon = {
     ...core,
-    name: recipe.name,
-    title: version === undefined ? recipe.product : `${recipe.product} ${version}`,
-    digest: (isForeign || run.onlyRepairs ? addon.inventory?.digest : undefined) ?? run.recipeDigest,
-    objects: [...manifests, ...secrets],
-    isSyncDue: await changesRoot([...manifests, ...secrets], run, { addon, server, signal }),
+    ...identityAfterInstall(run),
+    objects,
+    isSyncDue: await changesRoot(objects, run, { addon, server, signal }),
     baseline: baselineOf(addonConfigReaders(addon), addon.inventory?.baseline ?? {}, run.digest),
-    takes: (live) =>
-      adopts ||
-      (!isForeign && (isOwnObject(addon, live) || isBareNamespace(live, recipe) || isMovedSecret(live, recipe))),
+    takes: (live) => mayTake(live, run),
     ...optional('onlyMissing', recipe.onlyMissing),
     ...optional('defaultedBy', recipe.defaultedBy),
-    async record() {
-      // A copy of the chain's Secrets would outlive their rotation in Git.
-      if (recipe.item?.role === 'secrets') return;
-      const retained = addon.plain.flatMap(({ applied, reference }) =>
-        applied && core.retains?.(reference) ? applied : [],
-      );
-      const all = new Map([...retained, ...manifests].map((object) => [objectKey(referenceOf(object)), object]));
-      if (recipe.onlyMissing !== true) await writeAppliedManifests(server, recipe.name, [...all.values()], { signal });
-    },
+    record: () => recordManifests(manifests, core, run),
   };
-  if (recipe.item?.role === 'secrets' || recipe.onlySyncs === true) await ensureNamespacesOf(wanted.objects, run);
-  return applyAddon(server, wanted, { signal, force: run.overwrites || adopts });
+
+  if (recipe.item?.role === 'secrets' || recipe.onlySyncs === true) await ensureNamespacesOf(objects, run);
+
+  return applyAddon(server, wanted, { signal, force: run.overwrites || run.adopts });
+}
+
+function staysForeign({ addon, adopts }: Installation): boolean {
+  return addon.otherOwner !== undefined && !adopts;
+}
+
+function secretManifests({ recipe, session, signal, sources }: Installation): Promise<readonly Manifest[]> {
+  return Promise.all(
+    (recipe.secrets ?? []).map(async (secret) => {
+      const { live } = await new KindResolver(session.objects).find(referenceOf(secretManifest(secret)), { signal });
+      return secretToApply(secret, live, sources);
+    }),
+  );
+}
+
+/** An add-on that is only repaired, or that has another owner, keeps its version and its digest. */
+function identityAfterInstall(run: Installation): Pick<Addon, 'name' | 'title' | 'digest'> {
+  const { recipe, addon } = run;
+  const staysAsInstalled = staysForeign(run) || run.onlyRepairs;
+  const version = staysAsInstalled ? addon.version : wantedVersion(recipe, addon.version);
+
+  return {
+    name: recipe.name,
+    title: version === undefined ? recipe.product : `${recipe.product} ${version}`,
+    digest: (staysAsInstalled ? addon.inventory?.digest : undefined) ?? run.recipeDigest,
+  };
+}
+
+/** True if the install may write an object that exists already. */
+function mayTake(live: LiveObject, run: Installation): boolean {
+  const { recipe, addon, adopts } = run;
+  if (adopts) return true;
+  if (staysForeign(run)) return false;
+
+  return isOwnObject(addon, live) || isBareNamespace(live, recipe) || isMovedSecret(live, recipe);
+}
+
+/** Stores the applied manifests in the cluster, with the earlier ones that `core` retains. */
+async function recordManifests(manifests: readonly Manifest[], core: Core, run: Installation): Promise<void> {
+  const { recipe, addon, session, signal } = run;
+  // A copy of the chain's Secrets would outlive their rotation in Git.
+  if (recipe.item?.role === 'secrets' || recipe.onlyMissing === true) return;
+
+  const retained = addon.plain.flatMap(({ applied, reference }) =>
+    applied && core.retains?.(reference) ? applied : [],
+  );
+  const byKey = new Map([...retained, ...manifests].map((object) => [objectKey(referenceOf(object)), object]));
+  await writeAppliedManifests(session.objects, recipe.name, [...byKey.values()], { signal });
 }
 
 /** An operator of the chain may create its CRDs some time after its pod is ready. Helm would fail at once. */

@@ -104,15 +104,15 @@ function forDrift(traced: Traced): Parts {
   const { drifted, written, isQuoted, elsewhere, evidence } = traced;
   const isExtra = drifted.every(({ change }) => change === 'removed');
   const lead = isExtra
-    ? `The cluster file does not have ${namesOf(drifted)}, which is set on ${nodesOf(drifted)}.`
-    : `The config of ${nodesOf(drifted)} differs from the cluster file in ${namesOf(drifted)}.`;
+    ? `The cluster file does not have ${settingsText(drifted)}, which is set on ${nodesText(drifted)}.`
+    : `The config of ${nodesText(drifted)} differs from the cluster file in ${settingsText(drifted)}.`;
   const rest =
     written.length > 0
-      ? ` If the fault stays, correct ${placesOf(written)} in the cluster file.`
+      ? ` If the fault stays, correct ${placesText(written)} in the cluster file.`
       : isQuoted
         ? ''
         : ' If the fault stays, ask the doctor again.';
-  const patches = drifted.flatMap((one) => patchBack(one) ?? []);
+  const patches = drifted.flatMap((setting) => patchBack(setting) ?? []);
   if (patches.length > 0)
     return [lead, ...patches.flatMap((patch, index) => [index === 0 ? ' Run ' : ' and ', patch]), `.${rest}`];
   if (!drifted.some(canUndo))
@@ -135,7 +135,7 @@ function forDrift(traced: Traced): Parts {
 
 function forFile(remedy: Parts, traced: Traced): Parts {
   const run = remedy.some(isApply) ? [] : [' After an edit of the file, run ', conditional('ichor apply'), '.'];
-  const places = placesOf(traced.written);
+  const places = placesText(traced.written);
   return withFlags(
     traced.isQuoted
       ? [`The cluster file sets ${places}. `, ...remedy, ...run]
@@ -221,69 +221,103 @@ function forEditedObjects(objects: readonly ChangedObject[], hasOwnRestart: bool
   ];
 }
 
-/** A symptom may come from a setting that its rule does not list, so any hand edit on its nodes is named. One that the rule lists comes first. */
+/** Adds advice on hand edits to a rule's `general` advice, since a symptom may come from a setting that the rule does not list. */
 function withUnknownOrigin(general: Parts, remedy: Parts, traced: Traced): Parts {
-  const { problem, evidence, elsewhere, written, isQuoted } = traced;
-  const [{ rule, follows = rule.follows ?? [], settings = rule.settings ?? [] }] = problem;
-  const { nodes: names, patterns } = questionOf(problem, evidence);
-  const nodes = evidence.nodes.filter(({ name }) => names.includes(name));
-  if (settings.length > 0 && remedy.some(isApply) && nodes.some(({ facts }) => facts.config === undefined))
+  const { problem, evidence, written, isQuoted } = traced;
+  const [{ rule, settings = rule.settings ?? [] }] = problem;
+
+  // Without a node's config, Ichor cannot tell where a setting came from.
+  const isConfigUnread = affectedNodes(traced).some(({ facts }) => facts.config === undefined);
+  if (isConfigUnread && settings.length > 0 && remedy.some(isApply))
     return written.length > 0
       ? general
       : [...general, ' If the setting was made on the node by hand, run ', conditional('ichor apply --prune'), '.'];
   if (isQuoted || !problem.some(isError) || evidence.run !== undefined) return general;
-  const isListed = (one: Drift): boolean =>
-    patterns.some((pattern) => typeof pattern === 'string' && overlapsSetting(one, pathOf(pattern)));
-  const isClaimed = (one: Drift): boolean =>
-    elsewhere.drifted.some((other) => other.node === one.node && settingName(other) === settingName(one));
-  // A rule that follows nothing knows its cause. A setting that only the file has is most likely not applied yet.
-  const drifted = nodes
-    .flatMap(driftOn)
-    .filter((one) => canUndo(one) && !isClaimed(one) && !isImage(one) && !mayBeUnsent(one, evidence))
-    .filter((one) => isListed(one) || (follows.length > 0 && one.change !== 'added' && one.wasFound !== true));
-  if (drifted.length === 0) return general;
-  const undo = undoOf({ ...elsewhere, drifted: [...drifted, ...elsewhere.drifted] }, evidence, traced.findPlan);
-  const advice: Parts = [
-    `The config of ${nodesOf(drifted)} differs from the cluster file in ${namesOf(drifted)}. If the fault began with that, run `,
-    { ...undo.command, role: 'conditional' },
-    '.',
-    ...sideEffects(undo, traced),
-  ];
-  const isLikely = drifted.some((one) => isListed(one) && needsPrune(one) && one.wasFound !== true);
+
+  const suspects = suspectedEdits(traced);
+  if (suspects.length === 0) return general;
+
+  // An edit comes before the general advice only if it is the likely cause.
+  const advice = undoAdvice(suspects, traced);
+  const isLikely = suspects.some((edit) => isListedByRule(edit, traced) && needsPrune(edit) && edit.wasFound !== true);
   if (!isLikely) return [...general, ' ', ...advice];
+
   // Without the file's settings, the rule's own advice could only list every other way.
   return traced.isComplete
     ? [...advice, ' Otherwise: ', ...general]
     : [...advice, ' Otherwise ask ', inspect('ichor doctor'), '.'];
 }
 
+function affectedNodes({ problem, evidence }: Traced): Traced['evidence']['nodes'] {
+  const { nodes } = questionOf(problem, evidence);
+  return evidence.nodes.filter(({ name }) => nodes.includes(name));
+}
+
+/** Returns the hand edits on the problem's nodes that a run can undo, that no other problem claims, and that may have caused this one. */
+function suspectedEdits(traced: Traced): readonly Drift[] {
+  const { problem, evidence, elsewhere } = traced;
+  const [{ rule, follows = rule.follows ?? [] }] = problem;
+  const isClaimed = (edit: Drift): boolean =>
+    elsewhere.drifted.some((other) => other.node === edit.node && settingName(other) === settingName(edit));
+
+  // A rule that follows no other rule knows its cause. A setting that only the file has is most likely not applied yet.
+  const mayBeCause = (edit: Drift): boolean =>
+    isListedByRule(edit, traced) || (follows.length > 0 && edit.change !== 'added' && edit.wasFound !== true);
+
+  return affectedNodes(traced)
+    .flatMap(driftOn)
+    .filter((edit) => canUndo(edit) && !isClaimed(edit) && !isImage(edit) && !mayBeUnsent(edit, evidence))
+    .filter(mayBeCause);
+}
+
+function isListedByRule(edit: Drift, { problem, evidence }: Traced): boolean {
+  const { patterns } = questionOf(problem, evidence);
+  return patterns.some((pattern) => typeof pattern === 'string' && overlapsSetting(edit, pathOf(pattern)));
+}
+
+function undoAdvice(edits: readonly Drift[], traced: Traced): Parts {
+  const { elsewhere, evidence, findPlan } = traced;
+  const undo = undoOf({ ...elsewhere, drifted: [...edits, ...elsewhere.drifted] }, evidence, findPlan);
+
+  return [
+    `The config of ${nodesText(edits)} differs from the cluster file in ${settingsText(edits)}. If the fault began with that, run `,
+    { ...undo.command, role: 'conditional' },
+    '.',
+    ...sideEffects(undo, traced),
+  ];
+}
+
 function sideEffects({ isProven, notes }: Undo, { elsewhere, drifted: own }: Traced): Parts {
-  const drifted = elsewhere.drifted.filter((other) => !own.some((one) => settingName(one) === settingName(other)));
+  const drifted = elsewhere.drifted.filter(
+    (other) => !own.some((setting) => settingName(setting) === settingName(other)),
+  );
   if (drifted.length === 0) return notes;
   const does = isProven ? 'also undoes' : 'is also meant to undo';
-  return [` That run ${does} ${namesOf(drifted)}, for another problem.`, ...notes];
+  return [` That run ${does} ${settingsText(drifted)}, for another problem.`, ...notes];
 }
 
 function isApply(part: Parts[number]): part is RemedyCommand {
   return typeof part !== 'string' && part.argv.join(' ') === 'ichor apply';
 }
 
-function namesOf(drifted: readonly Drift[]): string {
-  return listed(drifted.map((one) => `\`${settingName(one)}\``));
+function settingsText(drifted: readonly Drift[]): string {
+  return listed(drifted.map((setting) => `\`${settingName(setting)}\``));
 }
 
-function nodesOf(drifted: readonly Drift[]): string {
+function nodesText(drifted: readonly Drift[]): string {
   return nodeNames([...new Set(drifted.map(({ node }) => node))]);
 }
 
 /** One key of the file may render several settings, and a named document is one thing. The first setting stands for them all. */
-function placesOf(written: readonly Written[]): string {
+function placesText(written: readonly Written[]): string {
   const isNamed = (setting: Written): boolean => nameOfDocument(setting) !== undefined;
-  const firsts = (all: readonly Written[], keyOf: (one: Written) => string): readonly Written[] =>
+  const firsts = (all: readonly Written[], keyOf: (setting: Written) => string): readonly Written[] =>
     [...groupBy(all, keyOf).values()].map(([first]) => first);
   const places = [
-    ...written.filter((one) => !isNamed(one)),
+    ...written.filter((setting) => !isNamed(setting)),
     ...firsts(written.filter(isNamed), ({ document }) => document),
   ];
-  return listed(firsts(places, ({ where }) => where).map((one) => `\`${settingName(one)}\` (${one.where})`));
+  return listed(
+    firsts(places, ({ where }) => where).map((setting) => `\`${settingName(setting)}\` (${setting.where})`),
+  );
 }

@@ -216,63 +216,79 @@ async function recordAppliedAfterFailure(deps: RunDeps, signal: AbortSignal): Pr
   await deps.recordApplied?.('begun', seen, signal);
 }
 
-async function finishRun(run: Run, { nodes, rebuilds }: ConvergeWork, wasHealthy = true): Promise<Ending> {
+/** Records the run, waits for the cluster's health, and returns the ending. Of several things to say, the worst wins. */
+async function finishRun(run: Run, work: ConvergeWork, wasHealthy = true): Promise<Ending> {
+  const { parts: deps, plan, progress, signal } = run;
+  const { observation } = run.input;
+
   confirmUndone(run);
-  const {
-    parts: deps,
-    plan,
-    progress,
-    signal,
-    input: { observation },
-  } = run;
   await deps.recordApplied?.('done', observation, signal);
   await recordInstallers(run);
   await recordRootSync(run);
+
+  const [barring] = barringFindings(plan);
   // An interrupted rename leaves a duplicate NotReady Node, which remains while the step waits for its window.
   const holdsSecondNode = plan.held !== undefined && hasSecondNode(observation);
-  const [barring] = barringFindings(plan);
   // When a part of the cluster was left out, its health is reported but not waited for.
-  const isWhole = barring === undefined && nodes === undefined && !holdsSecondNode && wasHealthy;
-  const partialRunTimeoutMs = rebuilds !== undefined && barring === undefined ? REBUILT_TIMEOUT_MS : 0;
-  const { conditions, causes, evidence } = await deps.assess(
-    { observation, plan },
-    healthWaitPolicy(run, isWhole ? HEALTH_TIMEOUT_MS : partialRunTimeoutMs),
-    signal,
-  );
+  const isWhole = barring === undefined && work.nodes === undefined && !holdsSecondNode && wasHealthy;
+  const partialTimeoutMs = work.rebuilds !== undefined && barring === undefined ? REBUILT_TIMEOUT_MS : 0;
+  const policy = healthWaitPolicy(run, isWhole ? HEALTH_TIMEOUT_MS : partialTimeoutMs);
+  const health = await deps.assess({ observation, plan }, policy, signal);
+
   // Omit `run-unfinished`, because the rebuild marks that cause it are removed right after this.
-  Object.assign(progress, { conditions, causes: causes.filter(({ rule }) => rule !== 'run-unfinished') });
-  if (barring)
-    return withChanged(run, {
-      exit: ERROR_CODES.refused.exit,
-      message: barring.message,
-      ...(barring.hint === undefined ? {} : { hint: barring.hint }),
-    });
-  // Skip the checks of image and feature components while steps that may install them are deferred.
-  const isAll = (plan.held ?? plan.left) === undefined;
-  const judged = isAll ? progress.conditions : progress.conditions.filter(({ stage }) => stage !== 'parts');
-  const first = judged.find((condition) => condition.state === 'failed');
-  const unhealthy = isWhole ? unhealthyEnding(first, causes, plan) : undefined;
+  const causes = health.causes.filter(({ rule }) => rule !== 'run-unfinished');
+  Object.assign(progress, { conditions: health.conditions, causes });
+  if (barring !== undefined) {
+    const { message, hint } = barring;
+    return withChanged(run, { exit: ERROR_CODES.refused.exit, message, ...(hint !== undefined && { hint }) });
+  }
+
+  const failedCheck = firstFailedCheck(health.conditions, plan);
+  const unhealthy = isWhole ? unhealthyEnding(failedCheck, health.causes, plan) : undefined;
   if (unhealthy !== undefined) return withOpenConsents(unhealthy, plan);
 
-  const caused = findCausedFault(run, { causes, evidence });
+  const caused = findCausedFault(run, health);
   if (caused !== undefined) return causedEnding(caused);
 
   progress.plan = await awaitEffects(run);
   const pending = pendingEnding(progress.plan, deps.cluster);
   if (pending !== undefined) return withChanged(run, pending);
 
+  return successfulEnding(run, work, { ...health, failedCheck, plan: progress.plan });
+}
+
+/** Skips the checks of image and feature components while steps that may install them are deferred. */
+function firstFailedCheck(conditions: readonly Condition[], { held, left }: Plan): Condition | undefined {
+  const hasDeferredSteps = (held ?? left) !== undefined;
+  return conditions.find(({ state, stage }) => state === 'failed' && !(hasDeferredSteps && stage === 'parts'));
+}
+
+interface FinalState {
+  readonly conditions: readonly Condition[];
+  readonly causes: readonly Cause[];
+  readonly failedCheck: Condition | undefined;
+  readonly plan: Plan;
+}
+
+/** The run has done its work, so it exits with 0. Its message still names a fault that the cluster has. */
+function successfulEnding(
+  run: Run,
+  { nodes }: ConvergeWork,
+  { conditions, causes, failedCheck, plan }: FinalState,
+): Ending {
+  const { cluster } = run.parts;
   const fault = causes.find(({ severity, rule }) => severity === 'error' && rule !== 'run-unfinished');
-  const faultText = first === undefined ? fault?.summary : unmetText(first);
-  if (nodes !== undefined) return { exit: 0, message: partialRunText(deps.cluster, nodes, faultText) };
+  const faultText = failedCheck === undefined ? fault?.summary : unmetText(failedCheck);
+  if (nodes !== undefined) return { exit: 0, message: partialRunText(cluster, nodes, faultText) };
 
   // With `cni: none` the cluster is meant to wait for its owner, and the check says for what.
   const awaited = conditions.find(({ name, state }) => name === 'nodes-ready' && state === 'waiting');
   if (fault?.rule === 'cni-missing' && awaited !== undefined)
-    return { exit: 0, message: `${deps.cluster.name} is not ready yet: ${awaited.message}` };
+    return { exit: 0, message: `${cluster.name} is not ready yet: ${awaited.message}` };
   if (faultText !== undefined)
-    return withChanged(run, { exit: 0, message: `${deps.cluster.name} is degraded: ${faultText}` });
+    return withChanged(run, { exit: 0, message: `${cluster.name} is degraded: ${faultText}` });
 
-  return { exit: 0, message: upText(deps.cluster, conditions, progress.plan) };
+  return { exit: 0, message: upText(cluster, conditions, plan) };
 }
 
 /** How a successful run ends if it has nothing to add. */

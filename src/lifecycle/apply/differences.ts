@@ -59,7 +59,7 @@ export function differencesOf(
     const node = draft.input.cluster.nodes.find(({ name }) => name === observed.node);
     // The `role-changed` error is enough: most of the config differs between roles.
     if (draft.inventory.bindings.find(({ seen }) => seen === observed)?.conflict?.rule === 'role-changed') return [];
-    return configDifferences(draft, node, observed, {
+    return unappliedDifferences(draft, node, observed, {
       isLater: isKubernetesNext ? isKubernetesImage : () => false,
       whyCarried: (difference) => whyCarriedLater(draft, observed, difference, lastTalos),
       endpoint,
@@ -95,76 +95,116 @@ function mergeConfirmFlags(differences: readonly NodeDifference[]): readonly Nod
   const alike = groupBy(differences, (difference) => withFlag(difference, ''));
   return differences.map((difference) => {
     if (difference.confirm === undefined) return difference;
-    const confirm = [...new Set(alike.get(withFlag(difference, ''))?.flatMap((one) => one.confirm ?? []))];
+    const confirm = [...new Set(alike.get(withFlag(difference, ''))?.flatMap((other) => other.confirm ?? []))];
     return { ...difference, why: withFlag(difference, confirmText(confirm)), confirm };
   });
 }
 
-interface Waits {
+interface LaterWork {
   readonly isLater: (difference: ConfigDifference) => boolean;
   readonly whyCarried: (difference: ConfigDifference) => string | PendingReason | undefined;
   readonly endpoint: MissingEndpoint | undefined;
 }
 
-function configDifferences(
+/** Groups the node's config differences that no step settles by the reason for which they stay. */
+function unappliedDifferences(
   draft: Draft,
   node: NodeSpec | undefined,
   observed: NodeObservation,
-  { isLater, whyCarried, endpoint }: Waits,
+  later: LaterWork,
 ): readonly NodeDifference[] {
   const config = valueOf(observed.facts.config);
   if (config === undefined) return [];
+
   const steps = draft.steps.filter((step) => step.node === observed.node);
-  const left = config.differences.filter(
+  const unsettled = config.differences.filter(
     (difference) =>
-      !isLater(difference) &&
+      !later.isLater(difference) &&
       !(config.isStored === true && isImageRelated(config, difference)) &&
       !steps.some((step) => settlesDifference(step, difference, config)),
   );
+
+  const inert = unsettled.filter(inertTest(draft, node, observed));
+  const effective = unsettled.filter((difference) => !inert.includes(difference));
+  const found = effective.filter(({ wasFound }) => wasFound === true);
+  const pending = effective.filter(({ wasFound }) => wasFound !== true);
+
+  const groups = groupByReason(observed.node, pending, reasonFinder(draft, node, observed, later));
+  if (inert.length > 0) {
+    const why = whyInert(inert, (difference) => isRegistrationOnlyTaint(node?.role, difference), node);
+    groups.push({ node: observed.node, differences: inert, why, isInert: true });
+  }
+  if (found.length > 0) groups.push({ node: observed.node, differences: found, why: WHY_PREEXISTING, wasFound: true });
+
+  return groups;
+}
+
+/** Returns the test of whether a difference has no effect, because the node is already as the file wants it. */
+function inertTest(
+  draft: Draft,
+  node: NodeSpec | undefined,
+  observed: NodeObservation,
+): (difference: ConfigDifference) => boolean {
   const isOnItsDisk = node !== undefined && hasWantedDisk(configOf(draft, node.name), observed);
   const hasItsTaints = valueOf(observed.facts.nodeDrift)?.every(
     ({ kind, what }) => kind !== 'not-brought' || what !== 'taint',
   );
-  const isOfTaints = (difference: ConfigDifference): boolean => isRegistrationOnlyTaint(node?.role, difference);
-  const isInert = (difference: ConfigDifference): boolean =>
+
+  return (difference) =>
     difference.isInert === true ||
     (isOnItsDisk && INSTALL_DISK.has(difference)) ||
     addsOnlyExistingKernelArgs(draft, observed, difference) ||
-    (hasItsTaints === true && isOfTaints(difference));
-  const inert = left.filter(isInert);
-  const found = left.filter((one) => !isInert(one) && one.wasFound === true);
-  const others = left.filter((one) => !isInert(one) && one.wasFound !== true);
-  const whyBlocked = draft.barred.has(observed.node)
-    ? 'this node is not changed while the plan reports an error about it'
-    : whyNothingChanges(draft, observed.node);
-  const whyWithheld = whyChangeMustWait(draft.input.cluster, draft.input.observation, observed.node);
-  const isChanging = steps.some(({ kind }) => kind === 'move-node' || kind === 'change-network');
-  const whyNotReady = isChanging
-    ? `an earlier run has begun to change the network of ${observed.node}: this change waits until the network change is done`
-    : waitingReason('until the node runs');
-  const needsConsent =
-    node !== undefined &&
-    isOnlyControlPlane(draft.input.cluster, node) &&
-    draft.input.confirmed?.has(`interrupt:${node.name}`) !== true;
-  const blockers = { whyWithheld, whyNotReady, needsConsent, endpoint };
-  const reasons = new Map<string, NodeDifference>();
-  for (const difference of others) {
-    const own = isOfTaints(difference) ? WHY_TAINTS_UNCHANGED : whyCarried(difference);
-    const whyHeld = waitsOnlyForItsGuard(draft, observed, difference) ? whyWithheld : whyBlocked;
-    const given = own ?? whyNotApplied(observed.node, difference, { ...blockers, whyBlocked: whyHeld });
-    const reason = typeof given === 'string' ? { why: given } : given;
-    const differences = [...(reasons.get(reason.why)?.differences ?? []), difference];
-    reasons.set(reason.why, { node: observed.node, differences, ...reason });
+    (hasItsTaints === true && isRegistrationOnlyTaint(node?.role, difference));
+}
+
+type ReasonFinder = (difference: ConfigDifference) => string | PendingReason;
+
+function reasonFinder(
+  draft: Draft,
+  node: NodeSpec | undefined,
+  observed: NodeObservation,
+  { whyCarried, endpoint }: LaterWork,
+): ReasonFinder {
+  const blockers = { ...changeBlockers(draft, node, observed.node), endpoint };
+
+  return (difference) => {
+    if (isRegistrationOnlyTaint(node?.role, difference)) return WHY_TAINTS_UNCHANGED;
+
+    const whyBlocked = waitsOnlyForItsGuard(draft, observed, difference) ? blockers.whyWithheld : blockers.whyBlocked;
+    return whyCarried(difference) ?? whyNotApplied(observed.node, difference, { ...blockers, whyBlocked });
+  };
+}
+
+function changeBlockers(draft: Draft, node: NodeSpec | undefined, name: string): Omit<ChangeBlockers, 'endpoint'> {
+  const { cluster, observation, confirmed } = draft.input;
+  const isChangingNetwork = draft.steps.some(
+    (step) => step.node === name && (step.kind === 'move-node' || step.kind === 'change-network'),
+  );
+
+  return {
+    whyBlocked: draft.barred.has(name)
+      ? 'this node is not changed while the plan reports an error about it'
+      : whyNothingChanges(draft, name),
+    whyWithheld: whyChangeMustWait(cluster, observation, name),
+    whyNotReady: isChangingNetwork
+      ? `an earlier run has begun to change the network of ${name}: this change waits until the network change is done`
+      : waitingReason('until the node runs'),
+    needsConsent:
+      node !== undefined && isOnlyControlPlane(cluster, node) && confirmed?.has(`interrupt:${node.name}`) !== true,
+  };
+}
+
+function groupByReason(node: string, pending: readonly ConfigDifference[], findReason: ReasonFinder): NodeDifference[] {
+  const groups = new Map<string, NodeDifference>();
+
+  for (const difference of pending) {
+    const found = findReason(difference);
+    const reason = typeof found === 'string' ? { why: found } : found;
+    const differences = [...(groups.get(reason.why)?.differences ?? []), difference];
+    groups.set(reason.why, { node, differences, ...reason });
   }
-  return [
-    ...reasons.values(),
-    ...(inert.length === 0
-      ? []
-      : [{ node: observed.node, differences: inert, why: whyInert(inert, isOfTaints, node), isInert: true as const }]),
-    ...(found.length === 0
-      ? []
-      : [{ node: observed.node, differences: found, why: WHY_PREEXISTING, wasFound: true as const }]),
-  ];
+
+  return [...groups.values()];
 }
 
 /** A repair does not wait for the Kubernetes API, so its own guard is the reason. */
@@ -215,20 +255,38 @@ interface ChangeBlockers {
 }
 
 function whyNotApplied(node: string, difference: ConfigDifference, blockers: ChangeBlockers): string | PendingReason {
-  const { whyBlocked, whyWithheld, whyNotReady, needsConsent, endpoint } = blockers;
-  const { change, effect, mayGo } = difference;
+  const { whyBlocked, endpoint } = blockers;
   if (isKubernetesImage(difference))
     return whyBlocked ?? 'the Kubernetes version changes once nothing blocks its upgrade';
   if (difference.wasTakenBack === true) return WHY_HELD;
   if (difference.awaitsUpgrade === true)
     return 'the change is applied once the node runs the Talos version in the cluster file';
-  const isSent = effect !== undefined && SENDABLE_EFFECTS.includes(effect.kind);
-  if (isSent && difference.isUndecided === true)
-    return 'it stays while the Kubernetes API does not answer, because Kubernetes stores the record of which settings came from the file. `ichor apply --prune` removes it anyway';
-  if (isSent && change === 'removed' && mayGo !== true) return WHY_SET_ON_NODE;
-  if (effect?.kind === 'kubernetes' && !replacesCni(difference) && change === 'removed' && mayGo !== true)
-    return WHY_SET_ON_NODE.replace('--prune', '--prune --confirm sync:manifests');
+
+  const whyKept = whyKeptWithoutPrune(difference);
+  if (whyKept !== undefined) return whyKept;
   if (endpoint?.holds(difference) === true) return endpoint.why;
+
+  return whyEffectWaits(node, difference, blockers);
+}
+
+/** Explains a setting that the node keeps because it is not known to have come from the file. */
+function whyKeptWithoutPrune(difference: ConfigDifference): string | undefined {
+  const { change, effect, mayGo, isUndecided } = difference;
+  const isSetOnNode = change === 'removed' && mayGo !== true;
+
+  if (effect?.kind === 'kubernetes' && isSetOnNode && !replacesCni(difference))
+    return WHY_SET_ON_NODE.replace('--prune', '--prune --confirm sync:manifests');
+  if (effect === undefined || !SENDABLE_EFFECTS.includes(effect.kind)) return undefined;
+  if (isUndecided === true)
+    return 'it stays while the Kubernetes API does not answer, because Kubernetes stores the record of which settings came from the file. `ichor apply --prune` removes it anyway';
+
+  return isSetOnNode ? WHY_SET_ON_NODE : undefined;
+}
+
+function whyEffectWaits(node: string, difference: ConfigDifference, blockers: ChangeBlockers): string | PendingReason {
+  const { whyBlocked, whyWithheld, whyNotReady, needsConsent } = blockers;
+  const { effect } = difference;
+
   switch (effect?.kind) {
     case 'live':
     case 'restart':
@@ -238,37 +296,44 @@ function whyNotApplied(node: string, difference: ConfigDifference, blockers: Cha
     case 'network':
       return whyBlocked ?? (needsConsent ? interruptReason(node) : whyNotReady);
     case 'kubernetes':
-      if (disablesFlannel(difference)) return whyBlocked ?? WHY_FLANNEL_STAYS;
-      if (replacesCni(difference)) return 'Ichor replaces no CNI but flannel: set the running CNI in the file';
-      if (!affectsTalosManifests(difference))
-        return 'this document cannot be added or deleted on a running node: keep it, and toggle it with `enabled`';
-      return untilSynced(difference);
+      return whyManifestsStay(difference, whyBlocked);
     case 'installer':
       return 'only the Talos installer reads this setting, so it takes effect when the node is reinstalled';
     case 'reset':
-      if (dropsSecureBoot(difference))
-        return (
-          whyBlocked ??
-          'the node was installed for Secure Boot: write `image: { secureboot: true }`, or turn Secure Boot off in its firmware and reinstall it'
-        );
-      return 'only a reinstall applies it: `ichor reset NODE system-disk`, then boot the machine into maintenance';
+      return dropsSecureBoot(difference) ? (whyBlocked ?? WHY_SECURE_BOOT_STAYS) : WHY_REINSTALL_ONLY;
     case 'never':
       if (HOSTNAME.is(difference) && difference.from !== undefined)
         return whyBlocked ?? renameReason(node, difference.from);
       return effect.why ?? 'it cannot change on a running node';
     case 'unknown':
-      return (
-        whyBlocked ??
-        untilConfirmed(
-          [consentToken(unknownChangeConsent(difference)), ...(needsConsent ? [`interrupt:${node}` as const] : [])],
-          (flag) => `Ichor does not know what it does on a running node, so it needs your consent: ${flag}`,
-        )
-      );
+      return whyBlocked ?? unknownEffectReason(node, difference, needsConsent);
     case 'volumes':
       return whyWithheld ?? 'the change is not sent: see the message about this volume or node';
     case undefined:
       return 'it is left as it is';
   }
+}
+
+const WHY_SECURE_BOOT_STAYS =
+  'the node was installed for Secure Boot: write `image: { secureboot: true }`, or turn Secure Boot off in its firmware and reinstall it';
+
+const WHY_REINSTALL_ONLY =
+  'only a reinstall applies it: `ichor reset NODE system-disk`, then boot the machine into maintenance';
+
+function whyManifestsStay(difference: ConfigDifference, whyBlocked: string | undefined): string | PendingReason {
+  if (disablesFlannel(difference)) return whyBlocked ?? WHY_FLANNEL_STAYS;
+  if (replacesCni(difference)) return 'Ichor replaces no CNI but flannel: set the running CNI in the file';
+  if (!affectsTalosManifests(difference))
+    return 'this document cannot be added or deleted on a running node: keep it, and toggle it with `enabled`';
+
+  return untilSynced(difference);
+}
+
+function unknownEffectReason(node: string, difference: ConfigDifference, mayInterrupt: boolean): PendingReason {
+  return untilConfirmed(
+    [consentToken(unknownChangeConsent(difference)), ...(mayInterrupt ? [`interrupt:${node}` as const] : [])],
+    (flag) => `Ichor does not know what it does on a running node, so it needs your consent: ${flag}`,
+  );
 }
 
 function untilSynced(difference: ConfigDifference): PendingReason {

@@ -35,58 +35,48 @@ export interface ResetWork {
   readonly endsCluster?: true;
 }
 
+/** Adds the step that resets a node. Throws if the reset cannot work, and adds nothing if an earlier run has done it. */
 export function planReset(draft: Draft, work: ResetWork): readonly Finding[] {
-  const { node: name, what, graceful, off, isForGood } = work;
   if (isResetAlready(draft, work)) return [];
-  const found = draft.inventory.target(name);
-  const { spec: node, seen } = found;
-  const isPlane = node.role === 'controlplane';
-  if (isContainer(node)) refuseContainerTargets(work);
-  const byDefault = ['STATE', ...(isPlane ? etcdVolumes(seen) : ['EPHEMERAL'])];
-  const target = findTarget(seen, what.length === 0 ? byDefault : what);
-  // Check for Proxmox HA, which would restart the wiped VM after it powers off.
-  const underHa = off && 'machine' in found.vm ? whyUnderHa(found.vm.machine, name) : undefined;
-  if (underHa !== undefined) throw underHa;
-  const staysInEtcd = graceful && isPlane && hasOnlyCopy(draft, seen) && wipesOnlyUserData(target);
-  const leavesEtcd = graceful && isPlane && !staysInEtcd;
-  if (leavesEtcd) refuseStuckMember(draft, seen, isForGood === true);
-  const losesEtcd = work.endsCluster !== true && target.lostVolumes.includes(etcdVolumes(seen).at(-1) ?? '');
-  const endsEtcd = losesEtcd && hasOnlyCopy(draft, seen);
-  const mayEndEtcd = losesEtcd && !endsEtcd && lacksQuorum(draft, seen);
-  const losesConfig = target.systemDisk || target.lostVolumes.includes('STATE');
-  const end: ResetEnd = off ? 'off' : losesConfig ? 'maintenance' : 'back';
+
+  const { node: name, graceful } = work;
+  const binding = draft.inventory.target(name);
+  const { spec: node, seen } = binding;
+  const target = chooseTarget(binding, work);
+  if (work.off) refuseProxmoxHa(binding, name);
+
+  const etcd = etcdEffect(draft, binding, work, target);
+  if (etcd.leavesEtcd) refuseStuckMember(draft, seen, work.isForGood === true);
+
+  const end = resetEnd(work, target);
   if (end === 'back') refuseRiskyBoot(seen);
+
   const rebootMs = node.proxmox === undefined ? ESTIMATES_MS.rebootMetal : ESTIMATES_MS.rebootVirtual;
   resetNode.add(draft, {
     node: name,
     args: {
-      ...captureBootState(draft, found),
+      ...captureBootState(draft, binding),
       end,
       graceful,
-      leavesEtcd,
-      ...(staysInEtcd && { staysInEtcd }),
-      volumes: target.volumes,
-      partitions: droppedPartitions(seen, target),
-      disks: target.disks,
-      systemDisk: target.systemDisk,
-      lostDisks: target.lostDisks,
-      lostVolumes: target.lostVolumes,
-      wipes: target.names,
+      leavesEtcd: etcd.leavesEtcd,
+      ...(etcd.staysInEtcd && { staysInEtcd: true }),
+      ...targetArguments(seen, target),
       // No wait is needed for a container: the user wipes it and sees any failure.
       silenceMs: isContainer(node) ? 0 : rebootMs,
-      destroys: [...target.losses, ...(endsEtcd ? [ONLY_COPY] : []), ...(mayEndEtcd ? [LAST_COPY] : [])],
-      ...(endsEtcd && { endsEtcd }),
+      destroys: etcd.loss === undefined ? target.losses : [...target.losses, ETCD_LOSSES[etcd.loss]],
+      ...(etcd.loss === 'only-copy' && { endsEtcd: true }),
       mustAnswer: work.mustAnswer,
-      confirm: mayEndEtcd ? [...target.confirm, `${name}/etcd`] : target.confirm,
+      confirm: etcd.loss === 'maybe-last-copy' ? [...target.confirm, `${name}/etcd`] : target.confirm,
     },
-    because: endsEtcd
-      ? 'you requested it; it has the only copy of etcd, so all Kubernetes data is lost'
-      : resetReason(draft, seen, {
-          graceful,
-          isPlane: isPlane && !staysInEtcd,
-          comesBack: end === 'back',
-          isForGood: isForGood === true,
-        }),
+    because:
+      etcd.loss === 'only-copy'
+        ? 'you requested it; it has the only copy of etcd, so all Kubernetes data is lost'
+        : resetReason(draft, seen, {
+            graceful,
+            isPlane: node.role === 'controlplane' && !etcd.staysInEtcd,
+            comesBack: end === 'back',
+            isForGood: work.isForGood === true,
+          }),
     impact: 'destroys',
     preconditions: ['the other control planes are up', 'etcd keeps quorum without this node'],
     facts: factDigests(draft, seen, ['bootId', 'disks']),
@@ -94,13 +84,63 @@ export function planReset(draft: Draft, work: ResetWork): readonly Finding[] {
     waitingFor: end === 'off' ? `${name} to be off` : `${name} to come up again`,
     estimateMs: rebootMs,
   });
+
   const bootsOwnDisk = end === 'maintenance' && !target.systemDisk;
   return [...(bootsOwnDisk ? mediaFindings(draft, seen) : []), ...osdLabelFindings(seen, target.lostDisks)];
 }
 
+type ResetBinding = ReturnType<Draft['inventory']['target']>;
+
+/** By default a reset wipes the config, and a control plane's volumes for etcd or a worker's EPHEMERAL. */
+function chooseTarget({ spec, seen }: ResetBinding, work: ResetWork): Target {
+  if (isContainer(spec)) refuseContainerTargets(work);
+  if (work.what.length > 0) return findTarget(seen, work.what);
+
+  return findTarget(seen, ['STATE', ...(spec.role === 'controlplane' ? etcdVolumes(seen) : ['EPHEMERAL'])]);
+}
+
+/** Proxmox HA would restart the wiped VM after it powers off. */
+function refuseProxmoxHa({ vm }: ResetBinding, name: string): void {
+  const refusal = 'machine' in vm ? whyUnderHa(vm.machine, name) : undefined;
+  if (refusal !== undefined) throw refusal;
+}
+
+interface EtcdEffect {
+  readonly leavesEtcd: boolean;
+  /** In a graceful reset, the only member of etcd stays a member if it loses only user data. */
+  readonly staysInEtcd: boolean;
+  /** This is set if the reset wipes etcd data of which no other node is known to have a copy. */
+  readonly loss: keyof typeof ETCD_LOSSES | undefined;
+}
+
+function etcdEffect(draft: Draft, { spec, seen }: ResetBinding, work: ResetWork, target: Target): EtcdEffect {
+  const isGracefulMember = work.graceful && spec.role === 'controlplane';
+  const staysInEtcd = isGracefulMember && hasOnlyCopy(draft, seen) && wipesOnlyUserData(target);
+  const membership = { staysInEtcd, leavesEtcd: isGracefulMember && !staysInEtcd };
+
+  const wipesEtcd = target.lostVolumes.includes(etcdVolumes(seen).at(-1) ?? '');
+  if (!wipesEtcd || work.endsCluster === true) return { ...membership, loss: undefined };
+  if (hasOnlyCopy(draft, seen)) return { ...membership, loss: 'only-copy' };
+
+  return { ...membership, loss: lacksQuorum(draft, seen) ? 'maybe-last-copy' : undefined };
+}
+
+/** A node that keeps its config comes back by itself. One that loses it waits in maintenance mode. */
+function resetEnd({ off }: ResetWork, { systemDisk, lostVolumes }: Target): ResetEnd {
+  if (off) return 'off';
+  return systemDisk || lostVolumes.includes('STATE') ? 'maintenance' : 'back';
+}
+
+function targetArguments(seen: NodeObservation, target: Target) {
+  const { volumes, disks, systemDisk, lostDisks, lostVolumes, names } = target;
+  const partitions = droppedPartitions(seen, target);
+
+  return { volumes, partitions, disks, systemDisk, lostDisks, lostVolumes, wipes: names };
+}
+
 function mediaFindings(draft: Draft, seen: NodeObservation): readonly Finding[] {
   const { spec } = draft.inventory.target(seen.node);
-  const listed = draft.input.cluster.nodes.find((one) => one === spec);
+  const listed = draft.input.cluster.nodes.find((node) => node === spec);
   return listed === undefined ? [] : resetMediaFindings(listed, seen, configOf(draft, seen.node));
 }
 
@@ -122,9 +162,11 @@ function isResetAlready({ inventory }: Draft, { node: name, what, off }: ResetWo
   );
 }
 
-const ONLY_COPY = 'the only copy of etcd, with all Kubernetes data';
-const LAST_COPY =
-  'its etcd data, which may be the last copy of all Kubernetes data (etcd has no quorum; `ichor backup` and `ichor restore` start it again)';
+const ETCD_LOSSES = {
+  'only-copy': 'the only copy of etcd, with all Kubernetes data',
+  'maybe-last-copy':
+    'its etcd data, which may be the last copy of all Kubernetes data (etcd has no quorum; `ichor backup` and `ichor restore` start it again)',
+};
 
 /** True if the node has etcd data and no healthy voter is observed. */
 function lacksQuorum({ input }: Draft, seen: NodeObservation): boolean {

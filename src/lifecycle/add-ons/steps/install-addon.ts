@@ -13,7 +13,11 @@ import { findUnmetPrerequisite, runsAlready } from '../feature-gate.ts';
 import { readNodeFile } from '../node-file.ts';
 import { missingLinks } from '../pinned-links.ts';
 import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts';
-import type { Observation } from '../../../observe/facts/observation.ts';
+import type {
+  KubernetesNodeObservation,
+  Observation,
+  PlatformObservation,
+} from '../../../observe/facts/observation.ts';
 import { isCniStep, findProductConflict, runningProductsFor } from '../running-product.ts';
 import {
   defineStep,
@@ -142,55 +146,119 @@ function actionText({ addon, title, isUpdate, from, to, connects }: InstallStep[
   return `${isUpdate === true ? 'update' : 'install'} ${title}${from === undefined ? '' : ` ${from} → ${to}`}`;
 }
 
+/** What the cluster shows of the step's add-on. */
+interface SeenAddon {
+  readonly observation: Observation;
+  readonly platform: PlatformObservation;
+  readonly nodes: readonly KubernetesNodeObservation[];
+  readonly state: AddonState;
+  /** The workload that runs the add-on's product, if there is one. */
+  readonly agent: ReturnType<typeof runningProductsFor>[number] | undefined;
+}
+
+/** Asks in turn whether the step still applies, whether the objects are applied, whether they are ready, and whether the nodes are. */
 function judge(step: InstallStep, observation: Observation, beforeCall?: Observation): Judgement {
+  const { args } = step;
   const { kubernetes, platform } = observation;
-  const title = step.args.title;
   if (kubernetes.kind === 'unread') return pending(`the Kubernetes API (${kubernetes.why})`);
-  if (platform?.kind !== 'read') return pending(`the objects of ${title} (${platform?.why ?? 'not read'})`);
-  if (step.args.isUnseen === true && observation.flannel !== undefined)
+  if (platform?.kind !== 'read') return pending(`the objects of ${args.title} (${platform?.why ?? 'not read'})`);
+
+  const seen: SeenAddon = {
+    observation,
+    platform: platform.value,
+    nodes: kubernetes.value.nodes,
+    state: addonState(args.addon, observation),
+    agent: runningProductsFor(step, platform.value).find(({ product }) => product === args.product),
+  };
+
+  return (
+    judgeAssumptions(step, seen) ??
+    judgeObjects(step, seen) ??
+    judgeReadiness(step, seen, beforeCall !== undefined) ??
+    judgeWithoutPods(step, seen) ??
+    judgeNodes(step, seen) ??
+    done(successText(step, seen))
+  );
+}
+
+/** Ends the step if the cluster is not as the plan assumed. */
+function judgeAssumptions(step: InstallStep, { observation, platform, state }: SeenAddon): Judgement | undefined {
+  const { args } = step;
+  if (args.isUnseen === true && observation.flannel !== undefined)
     return { kind: 'replan', why: 'the move away from flannel comes first' };
-  const other = findProductConflict(step, platform.value);
-  if (other !== undefined) return { kind: 'failed', code: 'refused', ...other };
-  const agent = runningProductsFor(step, platform.value).find(({ product }) => product === step.args.product);
-  const state = addonState(step.args.addon, observation);
-  const { installed, foreign } = state;
-  const waits = kubernetes.value.nodes.filter(({ waitsForCni }) => waitsForCni).map(({ name }) => name);
+
+  const conflict = findProductConflict(step, platform);
+  if (conflict !== undefined) return { kind: 'failed', code: 'refused', ...conflict };
+
   // Replan, because the update checks run only if the planner has observed the add-on.
-  if (step.args.isUnseen === true && installed?.digest !== undefined && needsUpdate(step.args, state))
-    return { kind: 'replan', why: `the cluster already has ${installed.title}` };
+  if (args.isUnseen === true && state.installed?.digest !== undefined && needsUpdate(args, state))
+    return { kind: 'replan', why: `the cluster already has ${state.installed.title}` };
+
   // A step that was approved as a wait must not undo a change that was made meanwhile.
-  if (step.args.isApplied === true && needsUpdate(step.args, state))
-    return { kind: 'replan', why: `${title} was changed meanwhile` };
-  if (
-    state.isLeftToGit === true &&
-    !isCniStep(step) &&
-    (step.args.isUnseen === true || installed?.digest === undefined)
-  )
-    return done(`${title} is left to Git`);
-  if (!isApplied(step.args, state)) return due(dueText(step.args, state));
+  if (args.isApplied === true && needsUpdate(args, state))
+    return { kind: 'replan', why: `${args.title} was changed meanwhile` };
+
+  return undefined;
+}
+
+function judgeObjects(step: InstallStep, { state }: SeenAddon): Judgement | undefined {
+  const { args } = step;
+  const { installed, isLeftToGit } = state;
+  if (isLeftToGit === true && !isCniStep(step) && (args.isUnseen === true || installed?.digest === undefined))
+    return done(`${args.title} is left to Git`);
+  if (!isApplied(args, state)) return due(dueText(args, state));
+
   // Do not wait for readiness: pods that fail on their old config need the restart step first.
   if (installed?.stale !== undefined) return done(`${installed.title} is applied, and its pods have yet to restart`);
+
+  return undefined;
+}
+
+function judgeReadiness(
+  { args }: InstallStep,
+  { observation, state, agent }: SeenAddon,
+  hasCalled: boolean,
+): Judgement | undefined {
   // The step that installs the GitOps tool also waits for the health of what the first sync has brought.
-  const hasInstalled = beforeCall !== undefined && step.args.isUpdate !== true;
+  const awaitsFirstSync = hasCalled && args.isUpdate !== true;
   const unready =
-    unreadyObject(step.args, observation) ??
-    (hasInstalled ? installed?.unsynced?.[0] : undefined) ??
+    unreadyObject(args, observation) ??
+    (awaitsFirstSync ? state.installed?.unsynced?.[0] : undefined) ??
     (agent?.isReady === false ? `${agent.object} (${agent.why ?? 'not ready'})` : undefined);
-  if (unready !== undefined) return pending(unready, [podsHint(unready), step.args.wayBack].filter(Boolean).join(' '));
-  if (step.args.isHeldBack === true) return done(`${title} is installed, and its machine config is still held back`);
-  if (step.args.onlySyncs === true && platform.value.leftToGit === undefined)
-    return done(`${title} has no repository yet`);
-  if (step.args.runsNoPods === true) return done(`${title} is applied`);
-  if (agent === undefined && state.isLeftToGit !== true && isCniStep(step) && RECOGNISED_CNIS.has(step.args.product))
+  if (unready === undefined) return undefined;
+
+  return pending(unready, [podsHint(unready), args.wayBack].filter(Boolean).join(' '));
+}
+
+/** Ends the step of an add-on that has nothing to run, or not yet. */
+function judgeWithoutPods({ args }: InstallStep, { platform }: SeenAddon): Judgement | undefined {
+  if (args.isHeldBack === true) return done(`${args.title} is installed, and its machine config is still held back`);
+  if (args.onlySyncs === true && platform.leftToGit === undefined) return done(`${args.title} has no repository yet`);
+
+  return args.runsNoPods === true ? done(`${args.title} is applied`) : undefined;
+}
+
+function judgeNodes(step: InstallStep, { nodes, state, agent }: SeenAddon): Judgement | undefined {
+  const { title, product, needsNoNetwork } = step.args;
+  if (agent === undefined && state.isLeftToGit !== true && isCniStep(step) && RECOGNISED_CNIS.has(product))
     return pending(`the agent of ${title} to be created`);
-  if (waits.length > 0 && step.args.needsNoNetwork !== true) return pending(`the network of ${waits.join(', ')}`);
-  const { length } = kubernetes.value.nodes;
+
+  const withoutNetwork = nodes.filter(({ waitsForCni }) => waitsForCni).map(({ name }) => name);
+  if (withoutNetwork.length > 0 && needsNoNetwork !== true)
+    return pending(`the network of ${withoutNetwork.join(', ')}`);
+
   // Wait for a node to register, because in a cluster without nodes every DaemonSet appears ready.
-  if (length === 0) return pending('a node to register');
-  const owner = foreign === undefined ? '' : `, and belongs to ${foreign.owner}`;
-  if (!isCniStep(step) && foreign !== undefined) return done(`${title} is installed${owner}`);
-  if (!isCniStep(step)) return done(runsText(step.args, state));
-  return done(`${installed?.title ?? title} is ready on ${length === 1 ? 'the node' : `all ${length} nodes`}${owner}`);
+  return nodes.length === 0 ? pending('a node to register') : undefined;
+}
+
+function successText(step: InstallStep, { nodes, state }: SeenAddon): string {
+  const { title } = step.args;
+  const owner = state.foreign === undefined ? '' : `, and belongs to ${state.foreign.owner}`;
+  if (!isCniStep(step))
+    return state.foreign === undefined ? runsText(step.args, state) : `${title} is installed${owner}`;
+
+  const where = nodes.length === 1 ? 'the node' : `all ${nodes.length} nodes`;
+  return `${state.installed?.title ?? title} is ready on ${where}${owner}`;
 }
 
 function nextText({ isUpdate, isUnfinished, next }: InstallStep['args']): string | undefined {
@@ -230,45 +298,81 @@ async function run({ args }: InstallStep, context: StepContext): Promise<ActionO
   const session = context.kubernetes?.();
   if (session === undefined || addons === undefined || recipe === undefined)
     return { kind: 'retry', why: 'the Kubernetes API to answer' };
-  const call = addonCall(context, session);
+
   const state = addonState(args.addon, observation);
-  const given = state.installed?.handedOver.length && !args.adopts ? await addons.handOver(recipe, call) : 0;
-  if (given > 0) report(`${given} objects now have another owner, so Ichor no longer manages them`);
-  if (!args.adopts && !needsWrite(args, state)) return { kind: 'accepted' };
+  const job: InstallJob = { args, recipe, state, addons, session, call: addonCall(context, session) };
+  if (!args.adopts) {
+    const handedOver = state.installed?.handedOver.length ? await addons.handOver(recipe, job.call) : 0;
+    if (handedOver > 0) report(`${handedOver} objects now have another owner, so Ichor no longer manages them`);
+    if (!needsWrite(args, state)) return { kind: 'accepted' };
+  }
+
   if (recipe.name === 'cni') await refuseMissingLinks(recipe, inGit, context);
-  const obstacle = await findUnmetPrerequisite(recipe.name, context);
-  if (obstacle !== undefined) return { kind: 'retry', why: obstacle };
+
+  return (await prepareInstall(job, context)) ?? installRecipe(job, context);
+}
+
+interface InstallJob {
+  readonly args: InstallStep['args'];
+  readonly recipe: Recipe;
+  readonly state: AddonState;
+  readonly addons: NonNullable<StepContext['addons']>;
+  readonly session: KubernetesSession;
+  readonly call: AddonCall;
+}
+
+/** Returns an outcome if the install must wait or is not needed, and undefined if it can go ahead. */
+async function prepareInstall(
+  { args, recipe, state, addons, session, call }: InstallJob,
+  context: StepContext,
+): Promise<ActionOutcome | undefined> {
+  const { cluster, signal, report } = context;
+  const unmet = await findUnmetPrerequisite(recipe.name, context);
+  if (unmet !== undefined) return { kind: 'retry', why: unmet };
+
   if (state.installed === undefined && !args.adopts && (await runsAlready(recipe.name, cluster, session, signal))) {
     report('somebody else has already installed it, so it is left unchanged');
     const inventory = { title: recipe.title, digest: args.digest, objects: [] };
     await writeInventory(session.objects, recipe.name, inventory, { signal });
+
     return { kind: 'accepted' };
   }
+
   if (args.product === 'cilium' && args.isUpdate && needsUpdate(args, state)) {
     const pulled = await pullAgentImages(await addons.agentImages(recipe, call), context);
     if (pulled.kind === 'retry') return pulled;
   }
-  const order = {
+
+  return undefined;
+}
+
+async function installRecipe(job: InstallJob, { report }: StepContext): Promise<ActionOutcome> {
+  const { args, recipe, state, addons, call } = job;
+  const options = {
     recipeDigest: args.digest,
     overwrites: args.overwrites === true,
     adopts: args.adopts === true,
     onlyRepairs: args.isOnce === true && state.installed?.digest !== undefined,
   };
-  const outcome = await addons.install(recipe, order, call).catch((reason: unknown): AddonOutcome => {
-    // The webhook of an earlier release answers some seconds after its pod is ready.
-    if (recipe.follows !== undefined && messageOf(reason).includes('failed calling webhook'))
-      return { kind: 'waiting', waitingFor: `a webhook to answer (${messageOf(reason)})` };
-    if (!(reason instanceof IchorError) || reason.code !== 'failed' || reason.hint !== undefined) throw reason;
-    const hint = ['Fix the cause, then run `ichor apply` again to finish applying the add-on.', args.wayBack]
-      .filter(Boolean)
-      .join(' ');
-    throw new IchorError('failed', reason.message, { hint, cause: reason });
-  });
+  const outcome = await addons.install(recipe, options, call).catch((reason: unknown) => waitOrRethrow(reason, job));
   if (outcome.kind === 'waiting') return { kind: 'retry', why: outcome.waitingFor };
+
   // The items of a chain share namespaces and CRDs.
   const leftAlone = outcome.leftAlone.filter(({ owner }) => recipe.follows === undefined || owner.kind !== 'ichor');
   for (const foreign of leftAlone) report(`left alone: ${foreignText(foreign)}`, 'notice');
+
   return { kind: 'accepted' };
+}
+
+/** Turns a failure that passes by itself into a wait. Any other is thrown, with a hint if it lacks one. */
+function waitOrRethrow(reason: unknown, { args, recipe }: InstallJob): AddonOutcome {
+  // The webhook of an earlier release answers some seconds after its pod is ready.
+  if (recipe.follows !== undefined && messageOf(reason).includes('failed calling webhook'))
+    return { kind: 'waiting', waitingFor: `a webhook to answer (${messageOf(reason)})` };
+  if (!(reason instanceof IchorError) || reason.code !== 'failed' || reason.hint !== undefined) throw reason;
+
+  const hints = ['Fix the cause, then run `ichor apply` again to finish applying the add-on.', args.wayBack];
+  throw new IchorError('failed', reason.message, { hint: hints.filter(Boolean).join(' '), cause: reason });
 }
 
 /** Checks and renders the file's CNI without installing it, and returns the images that it needs before pods have a network. */

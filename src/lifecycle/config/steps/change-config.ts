@@ -125,16 +125,19 @@ export const changeConfig = defineStep<ChangeStep>({
 function settles(step: ChangeStep, difference: ConfigDifference, { differences }: ConfigObservation): boolean {
   if (sends(step, difference)) return true;
   // Adding or removing the whole KubeletConfig document also moves the kubelet's image field.
-  return isImageOf('kubelet', difference) && differences.some((one) => KUBELET_DOCUMENT.is(one) && sends(step, one));
+  return (
+    isImageOf('kubelet', difference) && differences.some((other) => KUBELET_DOCUMENT.is(other) && sends(step, other))
+  );
 }
 
 /** Changes the canary first, then each wave: control planes one by one, then workers. A mistake shows up on the first node. */
 export function planConfigChanges(draft: Draft): void {
   const { cluster, observation } = draft.input;
-  const whyUnhealthy = whyClusterNotReady(cluster, observation);
-  const isBesideDeadNode = deadNodesLeftOut(draft.input).length > 0;
-  const endpoint = missingEndpoint(cluster, observation);
-  const { canary } = cluster.limits;
+  const state: ClusterState = {
+    isReady: whyClusterNotReady(cluster, observation) === undefined,
+    hasDeadNode: deadNodesLeftOut(draft.input).length > 0,
+    endpoint: missingEndpoint(cluster, observation),
+  };
   const failing = failingServices(draft, (node, observed) =>
     servicesRestartedBy(
       changesWithoutReboot(observed, () => false),
@@ -142,44 +145,89 @@ export function planConfigChanges(draft: Draft): void {
       observed,
     ),
   );
-  let last: string | undefined;
-  const groupOf = rolloutGroupsOf(cluster, observation);
-  const waves = new Map<number, string[]>();
+  const order = new RolloutOrder(draft);
+
   for (const node of nodesInRolloutOrder(cluster, observation)) {
     const observed = nodeIn(observation, node.name);
     if (observed === undefined || draft.barred.has(node.name)) continue;
     if (whyChangeMustWait(cluster, observation, node.name) !== undefined) continue;
-    const sendable = [
-      ...changesWithoutReboot(observed, (one) => mayChangeManifests(draft, one)),
-      ...correctedImages(draft, observed),
-    ];
-    const differences = sendable.filter(
-      (difference) =>
-        (whyUnhealthy === undefined ||
-          isSentAsRepair(draft.input, observed, difference) ||
-          (isBesideDeadNode && isSafeBesideDeadNode(observed, difference)) ||
-          (difference.effect?.kind === 'live' && !isRewritten(observed))) &&
-        !isRegistrationOnlyTaint(node.role, difference) &&
-        !addsOnlyExistingKernelArgs(draft, observed, difference) &&
-        endpoint?.holds(difference) !== true &&
-        upgradeAwaitedBy(draft, observed, difference) === undefined &&
-        !isPlannedChange(draft, node.name, difference),
-    );
+
+    const differences = differencesToSend(draft, node, observed, state);
     if (differences.length === 0) continue;
-    const isAfterCanary = last === undefined && canary !== undefined && node.name !== canary;
-    const wave = groupOf(node.name);
-    const after = [
-      ...(last === undefined ? [] : [last]),
-      ...(isAfterCanary ? [`node-ready/${canary}`] : []),
-      ...planServiceWaits(draft, failing, { node, differences }),
-    ];
-    const before = [...waves].findLast(([number]) => number < wave)?.[1] ?? [];
-    const waitsFor = [...new Set([...plannedStepIds(draft, after), ...before])];
-    addChange(draft, { node, observed, differences, after: waitsFor });
-    waves.set(wave, [...(waves.get(wave) ?? []), `change-config/${node.name}`]);
+
+    const serviceWaits = planServiceWaits(draft, failing, { node, differences });
+    addChange(draft, { node, observed, differences, after: order.predecessors(node, serviceWaits) });
+
     // Two nodes that replace their DNS pods together may leave the cluster without one.
-    const goesAlone = isBesideDeadNode || isCompletedBy('restart-dns', observed, differences);
-    if (node.role === 'controlplane' || node.name === canary || goesAlone) last = `change-config/${node.name}`;
+    order.add(node, { goesAlone: state.hasDeadNode || isCompletedBy('restart-dns', observed, differences) });
+  }
+}
+
+interface ClusterState {
+  readonly isReady: boolean;
+  /** True if the run leaves out a node that is dead. */
+  readonly hasDeadNode: boolean;
+  readonly endpoint: ReturnType<typeof missingEndpoint>;
+}
+
+/** Returns the node's changes that need no reboot, that are safe in the cluster's state, and that nothing else makes or holds back. */
+function differencesToSend(
+  draft: Draft,
+  node: NodeSpec,
+  observed: NodeObservation,
+  { isReady, hasDeadNode, endpoint }: ClusterState,
+): readonly ConfigDifference[] {
+  const isSafeNow = (difference: ConfigDifference): boolean =>
+    isReady ||
+    isSentAsRepair(draft.input, observed, difference) ||
+    (hasDeadNode && isSafeBesideDeadNode(observed, difference)) ||
+    (difference.effect?.kind === 'live' && !isRewritten(observed));
+  const isLeftOut = (difference: ConfigDifference): boolean =>
+    isRegistrationOnlyTaint(node.role, difference) ||
+    addsOnlyExistingKernelArgs(draft, observed, difference) ||
+    endpoint?.holds(difference) === true ||
+    upgradeAwaitedBy(draft, observed, difference) !== undefined ||
+    isPlannedChange(draft, node.name, difference);
+
+  return [
+    ...changesWithoutReboot(observed, (difference) => mayChangeManifests(draft, difference)),
+    ...correctedImages(draft, observed),
+  ].filter((difference) => isSafeNow(difference) && !isLeftOut(difference));
+}
+
+/** Remembers the changes that are planned so far, and says which of them the next node waits for. */
+class RolloutOrder {
+  readonly #draft: Draft;
+  readonly #canary: string | undefined;
+  readonly #waveOf: (node: string) => number;
+  readonly #stepsByWave = new Map<number, readonly string[]>();
+  /** The latest change for which every later node waits. */
+  #lastSolitaryStep: string | undefined;
+
+  constructor(draft: Draft) {
+    const { cluster, observation } = draft.input;
+
+    this.#draft = draft;
+    this.#canary = cluster.limits.canary;
+    this.#waveOf = rolloutGroupsOf(cluster, observation);
+  }
+
+  /** A node waits for the last solitary change, or without one for the canary to be Ready. It also waits for the whole wave before its own. */
+  predecessors({ name }: NodeSpec, serviceWaits: readonly string[]): readonly string[] {
+    const canaryReady = this.#canary === undefined || name === this.#canary ? [] : [`node-ready/${this.#canary}`];
+    const leader = this.#lastSolitaryStep === undefined ? canaryReady : [this.#lastSolitaryStep];
+    const earlierWave = [...this.#stepsByWave].findLast(([wave]) => wave < this.#waveOf(name))?.[1] ?? [];
+
+    return [...new Set([...plannedStepIds(this.#draft, [...leader, ...serviceWaits]), ...earlierWave])];
+  }
+
+  /** The change of a control plane or of the canary is always solitary. */
+  add({ name, role }: NodeSpec, { goesAlone }: { readonly goesAlone: boolean }): void {
+    const id = `change-config/${name}`;
+    const wave = this.#waveOf(name);
+
+    this.#stepsByWave.set(wave, [...(this.#stepsByWave.get(wave) ?? []), id]);
+    if (goesAlone || role === 'controlplane' || name === this.#canary) this.#lastSolitaryStep = id;
   }
 }
 
@@ -215,9 +263,10 @@ function addRepairs(draft: Draft, change: PendingChange): PendingChange {
 export function configChangeSketch(draft: Draft, change: PendingChange): Sketch<ChangeStep> {
   const { node, observed, differences, after } = change;
   const restarts = servicesRestartedBy(differences, node, observed);
-  const isSafeRestart = restarts.length > 0 && differences.every((one) => isSafeBesideDeadNode(observed, one));
+  const isSafeRestart =
+    restarts.length > 0 && differences.every((difference) => isSafeBesideDeadNode(observed, difference));
   const without = isSafeRestart ? deadNodesLeftOut(draft.input) : [];
-  const unreported = differences.filter((one) => !isConfirmed(node, observed, one));
+  const unreported = differences.filter((difference) => !isConfirmed(node, observed, difference));
   // The edit waits for whatever its restart would wait for.
   const needsKubelet =
     isCompletedBy('restart-kubelet', observed, differences) &&
@@ -228,13 +277,15 @@ export function configChangeSketch(draft: Draft, change: PendingChange): Sketch<
       changes: differences.map(shownChange),
       places: differences.flatMap(({ place }) => place ?? []),
       restarts,
-      ...(differences.some((one) => confirmingComponent(one) === 'node') && { writesNode: true }),
+      ...(differences.some((difference) => confirmingComponent(difference) === 'node') && { writesNode: true }),
       ...(isCompletedBy('restart-dns', observed, differences) && { changesResolver: true }),
       ...(unreported.length > 0 && { unreported: unreported.map(shownChange) }),
       ...(node.role === 'controlplane' &&
-        differences.some((one) => needsManifestSync(draft, one)) && { changesManifests: true }),
-      ...(differences.some((one) => isEndpointChange(one) || isIssuerChange(one)) && { changesEndpoint: true }),
-      ...(differences.some((one) => isSentAsRepair(draft.input, observed, one)) && { mends: true }),
+        differences.some((difference) => needsManifestSync(draft, difference)) && { changesManifests: true }),
+      ...(differences.some((difference) => isEndpointChange(difference) || isIssuerChange(difference)) && {
+        changesEndpoint: true,
+      }),
+      ...(differences.some((difference) => isSentAsRepair(draft.input, observed, difference)) && { mends: true }),
       ...(without.length > 0 && { without }),
     },
     because: 'its running config differs from the file',

@@ -102,58 +102,111 @@ async function probeBefore(args: ProbeArguments, context: StepContext, memory: P
   return { kind: 'accepted', evidence };
 }
 
+/** Makes one try of a probe that follows a change. It asks for a retry while the result may improve, and throws if the change broke something. */
 async function probeAfter(args: ProbeArguments, context: StepContext, memory: ProbeMemory): Promise<ActionOutcome> {
-  const { clock, signal, report } = context;
-  const { when, mustPass = false } = args;
-  // A repair may have brought back the API, and with it an earlier run's baseline.
-  if (memory.baseline === undefined) await memory.recall?.();
-  const baselines = baselinesFor(when, memory);
-  const isFirstTry = memory.since === undefined;
-  memory.since ??= monotonic(clock);
-  const isLastTry = monotonic(clock) - memory.since >= PATIENCE_MS;
-  const results = await probe(context);
-  const faults = faultsSince(baselines, results);
-  const evidence = summaryOf(results, faults);
-  const wasTested = new Set(testedNodes(baselines.flat()));
-  const expectsApi = args.followsRepair === true ? wasTested.size > 0 : memory.baseline?.length !== 0;
-  const mayImprove =
-    (results.length === 0 && expectsApi) ||
-    faults.some(({ history }) => mustPass || history !== 'old') ||
-    results.some(({ kind, node }) => kind !== 'tested' && wasTested.has(node));
+  const attempt = await tryProbe(args, context, memory);
+  const { results, faults, evidence, mayImprove } = attempt;
+
   const mayRetry = mayImprove && args.mayDefer !== true;
   const cause = mayRetry ? await lastingCause(faults, results, context, memory) : undefined;
   // A fault that the last try is the first to show is confirmed once, since it may take changes back.
   const isUnconfirmed = memory.repeats?.count === 1 && faults.some(({ history }) => history === 'broke');
-  const isOver = monotonic(clock) - memory.since >= 2 * PATIENCE_MS || (isLastTry && !isUnconfirmed);
-  if (mayRetry && !isOver && cause === undefined) {
-    if (isFirstTry) report(`${evidence}. The test is repeated for up to ${roughDuration(PATIENCE_MS)}`);
-    await sleep(clock, PAUSE_MS, signal);
-    return { kind: 'retry', why: `the test pods to pass (${evidence})` };
-  }
-  [memory.since, memory.repeats] = [undefined, undefined];
+  if (mayRetry && cause === undefined && hasTimeForRetry(attempt, isUnconfirmed, context))
+    return pauseForRetry(attempt, context);
+
+  memory.since = undefined;
+  memory.repeats = undefined;
   if (mayImprove && args.mayDefer === true)
     return { kind: 'accepted', evidence: `${evidence}; the test is repeated when all changes are done` };
-  const broken = faults.filter(({ history }) => mustPass || history === 'broke');
-  await recordFailure(broken, context);
-  if (broken.length > 0) {
-    const message = `${faultsText(broken)}${mustPass ? '' : '. That worked before the change'}${cause ? `. ${cause.message}` : ''}`;
-    const advice = cause?.hint ?? DOCTOR_HINT;
-    const hint = `${FAILURE_HINTS[when]} ${advice}`;
-    if (isUnconfirmed || !hasBrokenInThisRun(memory, results)) throw new IchorError('failed', message, { hint });
 
-    // With a way back, the run's end says what stays.
-    throw new BrokenError(message, { hint: revertsOnFailure(context.cluster) ? advice : hint });
+  const broken = faults.filter(({ history }) => args.mustPass === true || history === 'broke');
+  if (broken.length > 0) {
+    await recordFailure(broken, context);
+    const mayTakeBack = !isUnconfirmed && hasBrokenInThisRun(memory, results);
+    throw probeError(args, { broken, cause, mayTakeBack }, context);
   }
+
   await notePassed(args, results, memory);
-  const isClean = faults.length === 0 && results.length > 0 && testedNodes(results).length === results.length;
-  if (!isClean && when === 'after') report(`${evidence}. ${adviceOn(faults)}`, 'notice');
+  if (args.when === 'after' && !isClean(attempt)) context.report(`${evidence}. ${adviceOn(faults)}`, 'notice');
+
   return { kind: 'accepted', evidence };
+}
+
+interface Attempt {
+  readonly results: readonly ProbeResult[];
+  readonly faults: readonly ProbeFault[];
+  /** The summary of the results for the user. */
+  readonly evidence: string;
+  /** True if the result is worse than the baseline, or than what must pass, so that waiting may help. */
+  readonly mayImprove: boolean;
+  readonly isFirst: boolean;
+  /** True if this try began after `PATIENCE_MS` had passed. */
+  readonly isLast: boolean;
+  /** The monotonic time of the first try. */
+  readonly since: number;
+}
+
+async function tryProbe(args: ProbeArguments, context: StepContext, memory: ProbeMemory): Promise<Attempt> {
+  // A repair may have brought back the API, and with it an earlier run's baseline.
+  if (memory.baseline === undefined) await memory.recall?.();
+  const baselines = baselinesFor(args.when, memory);
+
+  const isFirst = memory.since === undefined;
+  memory.since ??= monotonic(context.clock);
+  const { since } = memory;
+  const isLast = monotonic(context.clock) - since >= PATIENCE_MS;
+
+  const results = await probe(context);
+  const faults = faultsSince(baselines, results);
+
+  const testedBefore = new Set(testedNodes(baselines.flat()));
+  const expectsApi = args.followsRepair === true ? testedBefore.size > 0 : memory.baseline?.length !== 0;
+  const mayImprove =
+    (results.length === 0 && expectsApi) ||
+    faults.some(({ history }) => args.mustPass === true || history !== 'old') ||
+    results.some(({ kind, node }) => kind !== 'tested' && testedBefore.has(node));
+
+  return { results, faults, evidence: summaryOf(results, faults), mayImprove, isFirst, isLast, since };
+}
+
+/** After the last try, only an unconfirmed fault gets another, and nothing does after twice `PATIENCE_MS`. */
+function hasTimeForRetry({ since, isLast }: Attempt, isUnconfirmed: boolean, { clock }: StepContext): boolean {
+  return monotonic(clock) - since < 2 * PATIENCE_MS && (!isLast || isUnconfirmed);
+}
+
+async function pauseForRetry({ evidence, isFirst }: Attempt, context: StepContext): Promise<ActionOutcome> {
+  if (isFirst) context.report(`${evidence}. The test is repeated for up to ${roughDuration(PATIENCE_MS)}`);
+  await sleep(context.clock, PAUSE_MS, context.signal);
+
+  return { kind: 'retry', why: `the test pods to pass (${evidence})` };
+}
+
+function isClean({ results, faults }: Attempt): boolean {
+  return faults.length === 0 && results.length > 0 && testedNodes(results).length === results.length;
+}
+
+interface ProbeFailure {
+  readonly broken: readonly ProbeFault[];
+  readonly cause: ProbeCause | undefined;
+  /** True if the fault is confirmed, and this run has caused it. */
+  readonly mayTakeBack: boolean;
+}
+
+/** Only a `BrokenError` lets the run take its changes back. */
+function probeError(args: ProbeArguments, { broken, cause, mayTakeBack }: ProbeFailure, context: StepContext): Error {
+  const message = `${faultsText(broken)}${args.mustPass ? '' : '. That worked before the change'}${cause ? `. ${cause.message}` : ''}`;
+  const advice = cause?.hint ?? DOCTOR_HINT;
+  const hint = `${FAILURE_HINTS[args.when]} ${advice}`;
+  if (!mayTakeBack) return new IchorError('failed', message, { hint });
+
+  // If changes are reverted, the end of the run says which of them stay.
+  return new BrokenError(message, { hint: revertsOnFailure(context.cluster) ? advice : hint });
 }
 
 /** A record that cannot be written must not hide the failure itself. */
 async function recordFailure(broken: readonly ProbeFault[], context: StepContext): Promise<void> {
   const server = probeSetting(context)?.server;
-  if (server === undefined || broken.length === 0) return;
+  if (server === undefined) return;
 
   await recordFailedTests(server, broken, context.signal).catch(() => context.signal.throwIfAborted());
 }
@@ -205,7 +258,7 @@ async function notePassed(args: ProbeArguments, results: readonly ProbeResult[],
   const tested = new Set(testedNodes(results));
   // A node that could not be tested keeps its last result.
   const kept = (memory.baseline ?? []).filter(({ kind, node }) => kind === 'tested' && !tested.has(node));
-  const newer = results.filter(({ node }) => !kept.some((one) => one.node === node));
+  const newer = results.filter(({ node }) => !kept.some((result) => result.node === node));
   if (results.length > 0) memory.baseline = [...kept, ...newer];
   if (args.when === 'after') {
     [memory.isDue, memory.inherited, memory.canary] = [false, undefined, undefined];

@@ -47,7 +47,7 @@ export async function approvedRound(
     const wasHeld = parts.lease?.isHeld === true;
     const reading = await planWithOptionalConsents(session, current);
     progress.plan = reading.plan;
-    const steps = await admit(session, reading, current !== undefined);
+    const steps = await admitSteps(session, reading, current !== undefined);
     const hasWaited = session.promptedMs >= BRIEF_PROMPT_MS;
     session.promptedMs = 0;
     const lease = steps.some(needsLease) ? await takeLease(session, reading) : undefined;
@@ -126,9 +126,9 @@ async function readWithOffers(
 /** Shows the consents that were only assumed as not given. */
 function withOpenConsents(plan: Plan, offers: readonly Consent[]): Plan {
   const tokens = new Set(offers.map(consentToken));
-  const consents = plan.consents?.map((one) => {
-    const { givenAs: _, ...open } = one;
-    return tokens.has(consentToken(one)) ? open : one;
+  const consents = plan.consents?.map((consent) => {
+    const { givenAs: _, ...open } = consent;
+    return tokens.has(consentToken(consent)) ? open : consent;
   });
   return { ...plan, ...optional('consents', consents) };
 }
@@ -140,8 +140,10 @@ function missingConsents(
   need: Consent['need'],
 ): readonly Consent[] {
   return (plan.consents ?? []).filter(
-    (one) =>
-      one.need === need && !parts.consents.words.has(consentToken(one)) && !promptedConsents.has(consentToken(one)),
+    (consent) =>
+      consent.need === need &&
+      !parts.consents.words.has(consentToken(consent)) &&
+      !promptedConsents.has(consentToken(consent)),
   );
 }
 
@@ -160,52 +162,95 @@ async function promptForConsents(session: Session, consents: readonly Consent[])
   return true;
 }
 
-/** The steps that may be run. Rejects unless the rules and the user allow them. */
-async function admit(session: Session, reading: Reading, isRepeated: boolean): Promise<readonly Step[]> {
-  const { request, approval } = session;
-  const { plan, input, note } = reading;
+/** Returns the steps that may be run. Rejects unless the rules and the user allow them. */
+async function admitSteps(session: Session, reading: Reading, isRepeated: boolean): Promise<readonly Step[]> {
+  const { plan } = reading;
+  const isFirstPlan = session.approval === undefined;
+
   const refusal = refusalOf(plan) ?? refusalUnderPods(plan.steps);
   if (refusal !== undefined) {
-    request.onPlan?.(plan, note, input.observation);
+    showPlan(session, reading);
     throw new IchorError('refused', refusal.message, optional('hint', refusal.hint));
   }
-  if (approval === undefined) refuseStaleSavedPlan(session, plan);
+  if (isFirstPlan) refuseStaleSavedPlan(session, plan);
+
   if (plan.steps.length === 0) {
     // Only the plan says which change waits for which consent. A person who was asked has seen it.
-    const isUnseen = approval === undefined && session.promptedConsents.size === 0;
-    if (isUnseen && openConsentTokens(plan).length > 0) request.onPlan?.(plan, note, input.observation);
+    if (isFirstPlan && session.promptedConsents.size === 0 && openConsentTokens(plan).length > 0)
+      showPlan(session, reading);
+
     return [];
   }
-  const { unapproved, undoing } = approval?.excessOf(reading) ?? { unapproved: plan.steps, undoing: [] };
-  const isBound = approval !== undefined && request.expected !== undefined;
-  if (undoing.length > 0 && (isBound || request.approve === undefined))
-    throw outOfDate(session, 'the cluster was changed meanwhile', undoing);
-  const steps = isBound && unapproved.length > 0 ? reviewedSteps(session, reading, unapproved) : plan.steps;
+
+  const round = compareWithApproval(session, reading);
+  const { steps } = round;
   // A plan that no consent can allow is not shown, since none of it will happen.
   refuse(violationsIn(reading, steps).filter(({ consent }) => consent === undefined));
-  const needsApproval = !isBound && unapproved.length > 0;
-  // The question for a consent has not said that the plan undoes somebody's change.
-  const isShown = session.shown === reading && undoing.length === 0;
-  if (needsApproval && !isShown && approval !== undefined && request.approve !== undefined)
+
+  announceRound(session, reading, round, isRepeated);
+  await requireConsents(session, reading, steps);
+  warnIfNoLease(session, reading);
+  if (round.verdict === 'needs-approval') await requireApproval(session, reading);
+
+  return steps;
+}
+
+interface ComparedRound {
+  /** A run of a saved plan cannot ask anybody, so it is `trimmed` to what was reviewed. */
+  readonly verdict: 'approved' | 'trimmed' | 'needs-approval';
+  readonly steps: readonly Step[];
+  /** The steps that would undo what somebody else has changed during the run. */
+  readonly undoing: readonly Step[];
+}
+
+/** Throws if the plan would undo somebody's change, and nobody can be asked about that. */
+function compareWithApproval(session: Session, reading: Reading): ComparedRound {
+  const { request, approval } = session;
+  const { steps } = reading.plan;
+  if (approval === undefined) return { verdict: 'needs-approval', steps, undoing: [] };
+
+  const { unapproved, undoing } = approval.excessOf(reading);
+  const isSavedPlan = request.expected !== undefined;
+  if (undoing.length > 0 && (isSavedPlan || request.approve === undefined))
+    throw outOfDate(session, 'the cluster was changed meanwhile', undoing);
+
+  if (unapproved.length === 0) return { verdict: 'approved', steps, undoing };
+  if (isSavedPlan) return { verdict: 'trimmed', steps: reviewedSteps(session, reading, unapproved), undoing };
+
+  return { verdict: 'needs-approval', steps, undoing };
+}
+
+/** Shows a plan that needs approval, or an approved one that has a new probe or stage, unless the user has just seen it. */
+function announceRound(session: Session, reading: Reading, round: ComparedRound, isRepeated: boolean): void {
+  const { verdict, steps, undoing } = round;
+  const { request, approval, shownProbes = [] } = session;
+  const newProbes = probePods.among(steps).flatMap(({ id }) => (shownProbes.includes(id) ? [] : id));
+  session.shownProbes = [...shownProbes, ...newProbes];
+
+  // The question for a consent has shown the plan, but has not said that it undoes somebody's change.
+  if (session.shown === reading && undoing.length === 0) return;
+
+  if (verdict === 'needs-approval' && approval !== undefined && request.approve !== undefined)
     request.onNote?.(
       undoing.length > 0
         ? `Somebody has changed the cluster meanwhile. The run would undo that, and ${stepsText(undoing)}.`
         : 'The next plan has changes that the last one did not show.',
     );
-  const { shownProbes = [] } = session;
-  const newProbes = probePods.among(steps).flatMap(({ id }) => (shownProbes.includes(id) ? [] : id));
-  session.shownProbes = [...shownProbes, ...newProbes];
-  const isNews = newProbes.length > 0 || (!isRepeated && steps.some((step) => traitsOf(step).isOfStage));
-  if (!isShown && (needsApproval || (unapproved.length === 0 && isNews)))
-    request.onPlan?.(plan, note, input.observation);
-  await requireConsents(session, reading, steps);
-  warnIfNoLease(session, reading);
-  if (!needsApproval) return steps;
-  if ((await prompt(session, () => request.approve?.(plan))) === false)
+
+  const hasNews = newProbes.length > 0 || (!isRepeated && steps.some((step) => traitsOf(step).isOfStage));
+  if (verdict === 'needs-approval' || (verdict === 'approved' && hasNews)) showPlan(session, reading);
+}
+
+function showPlan({ request }: Session, { plan, note, input }: Reading): void {
+  request.onPlan?.(plan, note, input.observation);
+}
+
+async function requireApproval(session: Session, reading: Reading): Promise<void> {
+  if ((await prompt(session, () => session.request.approve?.(reading.plan))) === false)
     throw new IchorError('refused', 'the plan was not approved', { hint: doneSoFar(session) });
-  if (approval === undefined) session.approval = new Approval(reading);
-  else approval.renew(reading);
-  return steps;
+
+  if (session.approval === undefined) session.approval = new Approval(reading);
+  else session.approval.renew(reading);
 }
 
 function refuseStaleSavedPlan({ parts, request: { expected } }: Session, plan: Plan): void {
