@@ -131,12 +131,12 @@ class TalosRenderer {
       ),
     );
     const [warnings, losses]: [string[], MigrationNotice[]] = [[], []];
-    const onLoss = (one: MigrationNotice): void => void losses.push(one);
+    const conversion = { asDocument, onLoss: (loss: MigrationNotice): void => void losses.push(loss) };
     const steps: ConfigSnapshot[] = [{ source: 'the keys of this file', documents: typed }];
     const prepared = { role: node.role, patches: this.#olderPatches.prepare(filledPatches(node, this.#variables)) };
     for (const [index, patch] of node.patches.entries()) {
       const patched = withPatchErrors(patch, node, () => {
-        const text = this.#olderPatches.adaptForNode(index, prepared, typed, { asDocument, onLoss });
+        const text = this.#olderPatches.adaptForNode(index, prepared, typed, conversion);
         if (text === undefined) return { documents: typed, warnings: [] };
         const loaded = this.#loadPatch(text, patch);
         if (loaded.kind === 'json' && typed.length > 1)
@@ -153,12 +153,11 @@ class TalosRenderer {
     const writeContext = { ...context, forms: this.#forms };
     const config = encodeTyped(all, writeContext);
     const gates = gatesOf(this.#input.cluster, node).map(({ gate }) => gate);
-    const isWhole = hasHeldBack || gates.length === 0;
     return {
       node: node.name,
       talos: node.talos,
       config,
-      ...(isWhole ? {} : { released: this.render(node, image, forms, true).config, gates }),
+      ...(!hasHeldBack && gates.length > 0 && { released: this.render(node, image, forms, true).config, gates }),
       notices: noticesOf(config, node.talos),
       // Computed lazily, because most callers need only the text.
       get documents() {
