@@ -68,7 +68,7 @@ export async function readLiveAddon(server: ObjectServer, query: AddonQuery, sig
   const addon = { name, inventory, release, latest: history.at(-1), released, plain };
   const otherOwner = recipe !== undefined && runsNoPods(recipe) ? undefined : findOtherOwner(addon, core);
   const version =
-    main && release === undefined && hasUnversionedManifests(recipe)
+    recipe && main && release === undefined && hasUnversionedManifests(recipe)
       ? workloadVersion(main)
       : runningVersion({ ...addon, otherOwner }, core);
 

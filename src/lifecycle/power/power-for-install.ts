@@ -11,7 +11,7 @@ import { confirmText } from '../core/consent/consent.ts';
 import { offerConsent, type Draft } from '../core/step/draft.ts';
 import { findingAboutNode } from '../core/step/node-finding.ts';
 import { planPowerCycle, planPowerOn } from './plan-power-control.ts';
-import type { NodeBinding } from '../../observe/inventory/binding.ts';
+import type { Binding } from '../../observe/inventory/binding.ts';
 
 /** Runs before the steps that find the nodes. Proxmox VMs are started separately. */
 export function planPowerForInstalls(draft: Draft): readonly Finding[] {
@@ -55,7 +55,7 @@ function planPowerForNode(draft: Draft, node: NodeSpec): Finding | undefined {
 }
 
 /** Reports a power method that controls another machine, or that every method which could start the machine has failed. */
-function powerMethodProblem({ input }: Draft, { spec, seen }: NodeBinding): Finding | undefined {
+function powerMethodProblem({ input }: Draft, { spec, seen }: Binding): Finding | undefined {
   const methods = powerMethodReports(seen);
   const miswired = whyMiswired({ spec, specs: input.cluster.nodes, observation: input.observation }, methods);
   if (miswired !== undefined) return findingAboutNode(spec, { ...byRule('power-miswired'), ...miswired });

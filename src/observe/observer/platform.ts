@@ -7,7 +7,7 @@ import { recipesOf, recipeText } from '../../addons/recipes.ts';
 import { withChainRoots } from '../../addons/root-sync.ts';
 import { messageOf } from '../../base/errors.ts';
 import { rethrowIfNewerFormat } from '../../base/format-version.ts';
-import { readFirstSync } from '../../kubernetes/addons/first-sync.ts';
+import { readFirstSync, type FirstSync } from '../../kubernetes/addons/first-sync.ts';
 import { FROM_GIT, installedAddons } from '../../kubernetes/addons/inventory.ts';
 import {
   listWorkloads,
@@ -101,8 +101,10 @@ export async function readPlatform(
   };
 }
 
-interface AddonReading
-  extends PlatformDeps, Pick<Awaited<ReturnType<typeof readChainOwnership>>, 'sync' | 'leftToGit'> {
+interface AddonReading extends PlatformDeps {
+  readonly sync: FirstSync | undefined;
+  /** The names of the add-ons that Git owns. */
+  readonly leftToGit: readonly string[];
   readonly session: KubernetesSession;
   readonly signal: AbortSignal;
   readonly isForPlan: boolean;
