@@ -1,7 +1,6 @@
 /** Predicts problems with a plan's drains, so that they are reported before anything is disrupted. */
 import { messageOf } from '../../../base/errors.ts';
 import { readLoad } from '../../../kubernetes/drain/load.ts';
-import type { Longhorn } from '../../../kubernetes/drain/longhorn.ts';
 import { drainScope, type SchedulingNode } from '../../../kubernetes/drain/placement.ts';
 import { podName } from '../../../kubernetes/drain/pods.ts';
 import {
@@ -34,7 +33,7 @@ import type { Step } from '../step/step.ts';
 import { isWipe, storageSkippedBefore } from '../step/wipes.ts';
 import { readAddonWorkloads } from './addon-workloads.ts';
 import { readStoredLoad, wipedDataWithoutApi } from './data-without-api.ts';
-import { withCurrentLonghornAdvice, withLonghornAdvice } from './longhorn-advice.ts';
+import { withCurrentReplicaAdvice, withReplicaAdvice } from './replica-advice.ts';
 import {
   lostDataFindings,
   overwrittenClaimFindings,
@@ -57,7 +56,7 @@ interface Planned {
   readonly isPreview?: boolean | undefined;
 }
 
-/** A plan that disrupts no node, and wipes or unmounts nothing, gets only Longhorn's advice, and only as a preview. */
+/** A plan that disrupts no node, and wipes or unmounts nothing, gets only the advice on replicated storage, and only as a preview. */
 export async function withDrainFindings(
   tools: Pick<StepTools, 'kubernetes' | 'confirmed' | 'reach' | 'gateCommands'>,
   planned: Planned,
@@ -72,7 +71,7 @@ export async function withDrainFindings(
   const unmounting = unmountingsIn(plan);
   const session = tools.kubernetes?.();
   if (nodes.length + wiping.length + deleting.length + unmounting.length === 0)
-    return session && planned.isPreview ? withCurrentLonghornAdvice(plan, session.objects, observation, signal) : plan;
+    return session && planned.isPreview ? withCurrentReplicaAdvice(plan, session.objects, observation, signal) : plan;
   const withoutApi = (why: readonly Finding[]): Promise<Plan> => withStoredData(tools, planned, why, signal);
   if (session === undefined) return withoutApi(wiping.some((step) => traitsOf(step).resetsNode) ? [WITHOUT_API] : []);
   let load: ClusterLoad;
@@ -112,11 +111,7 @@ export async function withDrainFindings(
       ...unmounting.flatMap((one) => unmountedDataFindings(one, load, observation)),
     ],
   };
-  return withLonghornAdvice(found, longhornIn(load), observation);
-}
-
-function longhornIn(load: ClusterLoad | undefined): Longhorn {
-  return { disks: load?.longhornDisks ?? [], volumes: load?.replicated ?? [] };
+  return withReplicaAdvice(found, load, observation);
 }
 
 /** For when Kubernetes does not answer, which `why` reports. */
@@ -137,7 +132,7 @@ async function withStoredData(
     access,
   );
   const found = { ...marked, findings: [...marked.findings, ...why, ...wiped] };
-  return withLonghornAdvice(found, longhornIn(load), observation);
+  return withReplicaAdvice(found, load, observation);
 }
 
 /** Names the claims on the disks that installs overwrite. Only a running cluster knows them; a Node that is deleted has its own finding. */

@@ -1,11 +1,14 @@
-/** Marks and orders the steps that wipe Longhorn's disks, for the gate in `engine/wipe-gate.ts`. */
-import { optional } from '../../../base/record.ts';
+/** Marks and orders the steps that wipe disks of replicated storage, for the gate in `engine/wipe-gate.ts`. */
+import {
+  hitsReplicas,
+  idleVolumeFindings,
+  REPLICA_GATE,
+  stopsOnlyBrokenDisks,
+  wipeWaitFindings,
+} from '../../../health/longhorn/plan-findings.ts';
 import type { ClusterLoad } from '../../../kubernetes/drain/preview.ts';
-import { rebuildHint } from '../../../kubernetes/gates/longhorn-cures.ts';
-import { areAllBroken, whyWipeWaits } from '../../../kubernetes/gates/longhorn-disks.ts';
 import { hasOtherNodes } from '../../../observe/facts/kubernetes-nodes.ts';
 import type { Observation } from '../../../observe/facts/observation.ts';
-import { byRule } from '../../../reference/rules/rules.ts';
 import type { Finding } from '../../../spec/finding.ts';
 import { skippedGates, type Confirmed } from '../consent/consent.ts';
 import { withOrder } from '../plan/disruption-order.ts';
@@ -17,7 +20,7 @@ import { nodeObjectName, wipedReplicaMatcher } from '../step/volume-paths.ts';
 import { wipeMarksOf, type WipeMarks } from '../step/wipes.ts';
 
 interface Context {
-  /** Undefined if it could not be read. Any wipe may then hit Longhorn. */
+  /** This is undefined if it could not be read. Any wipe may then hit replicas. */
   readonly load: ClusterLoad | undefined;
   readonly observation: Observation;
   readonly confirmed: Confirmed;
@@ -38,48 +41,35 @@ export function withReplicaWipes(plan: Plan, context: Context): Plan {
   // Two wipes at once would each count on the other's replicas.
   for (const [index, { id }] of rolling.entries())
     for (const earlier of rolling.slice(0, index).toReversed()) steps = withOrder(steps, earlier.id, id);
-  const findings = [...plan.findings, ...idleVolumeFindings(wipes, context), ...waitFindings(rolling, context)];
+  const findings = [...plan.findings, ...wipeFindings(wipes, rolling[0], context)];
   return { ...plan, steps, findings, estimateMs: Math.max(plan.estimateMs, criticalPathMs(steps)) };
 }
 
 function marksFor(step: Step, { load, observation, confirmed, converges }: Context): WipeMarks {
   const { wipes, givesUpQuorum, isOnlyShown, resetsNode, leavesCluster, takesNodeDown } = traitsOf(step);
   if (wipes === undefined || givesUpQuorum === true || isOnlyShown === true) return {};
-  const { longhornDisks: disks = [], replicaPlaces = [] } = load ?? {};
+
   const isWiped = wipedReplicaMatcher(step, observation);
-  if (load !== undefined && ![...disks, ...replicaPlaces].some(isWiped)) return {};
+  if (!hitsReplicas(load, isWiped)) return {};
   const node = nodeObjectName(step.node ?? '', observation);
-  const stopped = disks.filter((disk) => (takesNodeDown === true ? disk.node === node : isWiped(disk)));
+  const isBroken = stopsOnlyBrokenDisks(load, (disk) => (takesNodeDown === true ? disk.node === node : isWiped(disk)));
   const isRolling = converges && resetsNode !== true && leavesCluster !== true;
   return {
     wipesReplicas: true,
-    ...(isRolling && !skippedGates(confirmed)('longhorn') && { awaitsReplicas: true }),
-    ...(areAllBroken(stopped) && { wipesBrokenDisk: true }),
+    ...(isRolling && !skippedGates(confirmed)(REPLICA_GATE) && { awaitsReplicas: true }),
+    ...(isBroken && { wipesBrokenDisk: true }),
   };
 }
 
-function idleVolumeFindings(wipes: readonly Step[], { load, observation }: Context): readonly Finding[] {
+function wipeFindings(
+  wipes: readonly Step[],
+  firstRolling: Step | undefined,
+  { load, observation }: Context,
+): readonly Finding[] {
   const matchers = wipes.map((step) => wipedReplicaMatcher(step, observation));
-  // A volume with one replica has nothing to rebuild from, which `volumes-lost` says.
-  const idle = (load?.replicated ?? []).filter(
-    ({ isIdle, replicas }) =>
-      isIdle === true && replicas.length > 1 && matchers.some((isWiped) => replicas.some(isWiped)),
-  );
-  if (idle.length === 0) return [];
-  const message = `by default, Longhorn does not rebuild the wiped replicas of these detached volumes: ${idle.map(({ name }) => name).join('; ')}`;
-  return [{ ...byRule('replicas-not-rebuilt'), message, hint: rebuildHint(idle, load?.longhornDisks ?? []) }];
-}
 
-function waitFindings([first]: readonly Step[], { load, observation }: Context): readonly Finding[] {
-  if (first === undefined) return [];
-  const { longhornDisks: disks = [], replicated: volumes = [] } = load ?? {};
-  const wait = whyWipeWaits({ disks, volumes }, wipedReplicaMatcher(first, observation));
-  if (wait === undefined) return [];
   return [
-    {
-      ...byRule('drain-storage'),
-      message: `the run waits before it wipes ${first.node}: ${wait.why}`,
-      ...optional('hint', wait.hint),
-    },
+    ...idleVolumeFindings(load, (place) => matchers.some((isWiped) => isWiped(place))),
+    ...(firstRolling ? wipeWaitFindings(load, firstRolling.node, wipedReplicaMatcher(firstRolling, observation)) : []),
   ];
 }

@@ -1,13 +1,14 @@
-/** What a wipe means to the gates. */
+/** Says what a wipe means to the gates. */
+import { REPLICA_GATE } from '../../../health/longhorn/plan-findings.ts';
 import { skippedGates, type Confirmed } from '../consent/consent.ts';
 import { traitsOf } from './step-kind.ts';
 import type { Step } from './step.ts';
 
 /** The arguments that `runner/replica-wipes.ts` adds to a step of any kind. */
 export type WipeMarks = {
-  /** The step wipes a disk of Longhorn, in a cluster that goes on. */
+  /** The step wipes a disk of replicated storage, in a cluster that goes on. */
   wipesReplicas?: boolean;
-  /** It is part of a rolling change, and waits until Longhorn can lose the disk. */
+  /** It is part of a rolling change, and waits until the storage can lose the disk. */
   awaitsReplicas?: boolean;
   /** Every disk that it stops is broken already. */
   wipesBrokenDisk?: boolean;
@@ -27,9 +28,9 @@ export function isWipe(step: Step): boolean {
   return wipes !== undefined || erasesEphemeral === true;
 }
 
-/** A broken disk keeps Longhorn's volumes degraded, so its own wipe does not wait for them. */
+/** A broken disk keeps replicated volumes degraded, so its own wipe does not wait for them. */
 export function storageSkippedBefore(step: Step, confirmed: Confirmed): (gate: string) => boolean {
-  return (gate) => skippedGates(confirmed)(gate) || (gate === 'longhorn' && wipeMarksOf(step).wipesBrokenDisk);
+  return (gate) => skippedGates(confirmed)(gate) || (gate === REPLICA_GATE && wipeMarksOf(step).wipesBrokenDisk);
 }
 
 /** Adds how to skip a closed gate, unless a wipe is still to come: the consent holds for the whole run, and could cost the last replica. */
