@@ -107,7 +107,7 @@ function identityAfterInstall(run: Installation): Pick<Addon, 'name' | 'title' |
   };
 }
 
-/** True if the install may write an object that exists already. */
+/** Returns true if the install may write an object that exists already. */
 function mayTake(live: LiveObject, run: Installation): boolean {
   const { recipe, addon, adopts } = run;
   if (adopts) return true;

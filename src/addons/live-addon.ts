@@ -37,7 +37,7 @@ export interface LiveAddon {
 
 export interface AddonQuery {
   readonly name: string;
-  /** Undefined if the cluster file no longer names the add-on. */
+  /** This is undefined if the cluster file no longer names the add-on. */
   readonly recipe: Recipe | undefined;
   /** Git owns the add-on, so its plain objects are not read. CRDs can have megabytes. */
   readonly isLeftToGit?: boolean;
@@ -115,7 +115,7 @@ function withoutDuplicates(objects: readonly LiveObject[]): readonly LiveObject[
   return [...new Map(objects.map((live) => [live.metadata.uid, live])).values()];
 }
 
-/** The object of the chart flux-instance, where Git has it as a plain manifest. That chart has no workload to tell its owner. */
+/** Returns the object of the chart flux-instance, where Git has it as a plain manifest. That chart has no workload to tell its owner. */
 async function plainFluxInstance(
   { item, source }: Recipe,
   kinds: KindResolver,
@@ -197,7 +197,7 @@ async function findHistory(
   return [];
 }
 
-/** True if Ichor applied the object, either directly or through a Helm release. */
+/** Returns true if Ichor applied the object, either directly or through a Helm release. */
 export function isOwnObject({ name, inventory }: Pick<LiveAddon, 'name' | 'inventory'>, live: LiveObject): boolean {
   const owner = ownerOf(live);
   if (owner.kind === 'ichor') return owner.addon === name;
@@ -231,7 +231,7 @@ function findOtherOwner(
   return owners.find(({ kind }) => kind === 'helm') ?? (hasOwn || isUnfinished ? undefined : owners[0]);
 }
 
-/** The installed version. Argo CD and kustomize leave a stale Helm record behind, so for them the version is read from the workloads. */
+/** Returns the installed version. Argo CD and kustomize leave a stale Helm record behind, so for them the version is read from the workloads. */
 function runningVersion(
   { inventory, release, latest, otherOwner }: Omit<LiveAddon, 'core' | 'version'>,
   core: readonly LiveObject[],

@@ -62,7 +62,7 @@ export class OlderPatches {
     this.#talos = talos;
   }
 
-  /** The patches as `adaptForNode` takes them, one for each of `patches`. */
+  /** Returns the patches as `adaptForNode` takes them, one for each of `patches`. */
   prepare(patches: readonly Patch[]): readonly Patch[] {
     return isAtLeastMinor(this.#context.minor, FIRST_DOCUMENT_MINOR) ? withFieldsJoined(patches) : patches;
   }
@@ -152,7 +152,7 @@ export class OlderPatches {
   }
 }
 
-/** True if the config has a Kubernetes document that takes the field's place, and no patch deletes it. */
+/** Returns true if the config has a Kubernetes document that takes the field's place, and no patch deletes it. */
 function isReplaced(field: MovedField, target: Target): boolean {
   const hasDocument = field.kinds.some((kind) => kind.startsWith('Kube') && target.present.includes(kind));
   return hasDocument && !isDocumentDeleted(field, target);

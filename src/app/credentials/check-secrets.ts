@@ -1,4 +1,4 @@
-/** `ichor secrets check`: its findings, and what it has searched for them. */
+/** Implements `ichor secrets check`, and says what it has searched. */
 import { basename, dirname, relative, resolve } from 'node:path';
 import { once } from '../../base/once.ts';
 import { optional } from '../../base/record.ts';

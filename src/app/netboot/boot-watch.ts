@@ -19,9 +19,9 @@ export interface BootWatchDeps {
   readonly signal: AbortSignal;
   cluster(): Cluster;
   diskOf(node: string): DiskState;
-  /** True if any disk state or order was ever recorded for the node. */
+  /** This is true if any disk state or order was ever recorded for the node. */
   isRecorded(node: string): boolean;
-  /** True if the user has chosen what the node boots next. That choice stays pending even if the node is observed running. */
+  /** This is true if the user has chosen what the node boots next. That choice stays pending even if the node is observed running. */
   isOrdered(node: string): boolean;
   /** Identifies a run's announcement that it wipes the node, while the machine has not booted from the network since. */
   resetOf(node: string): number | undefined;
@@ -29,7 +29,7 @@ export interface BootWatchDeps {
   catchUp(): Promise<unknown>;
   /** The latest boot of each node, from any of the cluster's boot servers. */
   latestBoots(): ReadonlyMap<string, BootStart>;
-  /** Called when a node's stage changes. */
+  /** This is called when a node's stage changes. */
   onStage(node: string, address: string, stage: MachineStage): Promise<void>;
 }
 

@@ -1,4 +1,4 @@
-/** `ichor add` for a machine in maintenance mode. */
+/** Implements `ichor add` for a machine in maintenance mode. */
 import { resolve } from 'node:path';
 import { findMachines, isAddressInUse, startOverHint, type FoundMachines } from '../../app/onboarding/find-machines.ts';
 import { noDiskMessage, proposedDisk, usedDisksFor } from '../../app/onboarding/install-disks.ts';
@@ -108,7 +108,7 @@ async function fileEntry(
   };
 }
 
-/** The new node with all that it inherits. Undefined if the file would not load, which the caller reports later. */
+/** Returns the new node with all that it inherits. The result is undefined if the file would not load, which the caller reports later. */
 async function resolveNode({ cwd }: IchorContext, { file }: Cluster, node: NewNode): Promise<NodeSpec | undefined> {
   const read = (path: string): string => readTextFile(resolve(cwd, path), path);
   const { cluster } = await loadCluster({

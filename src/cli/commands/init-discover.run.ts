@@ -1,4 +1,4 @@
-/** `ichor init --discover`: a cluster file and its secrets for the machines that wait in maintenance mode. */
+/** Implements `ichor init --discover`, which writes a cluster file and its secrets for the machines that wait in maintenance mode. */
 import { existsSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { defaultFile } from '../../app/project/default-file.ts';

@@ -1,4 +1,4 @@
-/** `ichor apply`: plans and runs rounds of steps until the cluster matches the file, and then checks the cluster's health. */
+/** `ichor apply` plans and runs rounds of steps until the cluster matches the file, and then checks the cluster's health. */
 import { ERROR_CODES } from '../../base/errors.ts';
 import { groupBy } from '../../base/node-names.ts';
 import { plural } from '../../base/plural.ts';
@@ -54,15 +54,15 @@ import { hasUndecidedFailure } from '../../health/failing-controllers.ts';
 import { isObstacle } from '../../health/run-causes.ts';
 import { unchangedEdits, withHeldEdits, type HeldEdit } from '../core/plan/held-edits.ts';
 
-/** How long to wait after the last step for components that start on their own, such as CoreDNS. */
+/** This says how long to wait after the last step for components that start on their own, such as CoreDNS. */
 const HEALTH_TIMEOUT_MS = 10 * 60_000;
-/** How long to wait for the static pods of a rebuilt node. A longer failure has another cause. */
+/** This says how long to wait for the static pods of a rebuilt node. A longer failure has another cause. */
 const REBUILT_TIMEOUT_MS = 3 * 60_000;
 
 export interface ConvergeWork {
   /** The nodes to change. All nodes are still observed. */
   readonly nodes?: ReadonlySet<string> | undefined;
-  /** Set if this run is the last phase of a rebuild. */
+  /** This is set if this run is the last phase of a rebuild. */
   readonly rebuilds?: RebuildScope | undefined;
 }
 
@@ -306,7 +306,7 @@ function upText({ name }: Cluster, conditions: readonly Condition[], { findings 
   return [upMessage({ name }), remark ?? []].flat().join('; ');
 }
 
-/** For a closing line that tells of something else, and would leave open whether the run did anything. */
+/** Prefixes a closing line with what the run has changed, since the line alone would not say whether it did anything. */
 function withChanged({ progress }: Run, ending: Ending): Ending {
   return { ...ending, message: [...changedClause(progress.outcomes), ending.message].join('; ') };
 }
@@ -320,8 +320,8 @@ function causedEnding({ summary, remedy }: Cause): Ending {
 }
 
 /**
- * How long to wait for transient problems to clear. For example, a VIP moves off a disconnected node only when its one-minute etcd lease
- * expires.
+ * This says how long to wait for transient problems to clear. For example, a VIP moves off a disconnected node only when its one-minute
+ * etcd lease expires.
  */
 const SETTLE_MS = 90_000;
 /** Checks that keep failing for a few seconds after a kubelet starts. */
@@ -407,7 +407,7 @@ function pendingHint(plan: Plan): string {
   ].join('\n');
 }
 
-/** The final message of a run on selected nodes, whose success says nothing about the whole cluster. */
+/** Returns the final message of a run on selected nodes, whose success says nothing about the whole cluster. */
 function partialRunText(cluster: Cluster, names: ReadonlySet<string>, fault: string | undefined): string {
   const chosen = cluster.nodes.filter(({ name }) => names.has(name)).map(({ name }) => name);
   const done = `nothing is left to do on ${chosen.join(', ')}`;

@@ -68,7 +68,7 @@ export function differencesOf(
   return mergeConfirmFlags([...draft.differences, ...all]);
 }
 
-/** The reason of a change that an upgrade or a removal makes, although no step of this plan does. */
+/** Returns the reason of a change that an upgrade or a removal makes, although no step of this plan does. */
 function whyCarriedLater(
   draft: Draft,
   observed: NodeObservation,
@@ -243,11 +243,11 @@ export const TAINTS_IN_EFFECT =
 const SENDABLE_EFFECTS: readonly string[] = ['live', 'restart', 'network', 'reboot', 'volumes', 'unknown'];
 
 interface ChangeBlockers {
-  /** Why the cluster cannot be changed now. */
+  /** This says why the cluster cannot be changed now. */
   readonly whyBlocked: string | undefined;
-  /** Why even changes that restart nothing are withheld from this node. */
+  /** This says why even changes that restart nothing are withheld from this node. */
   readonly whyWithheld: string | undefined;
-  /** Why this node is not ready for a change. */
+  /** This says why this node is not ready for a change. */
   readonly whyNotReady: string;
   /** A network change on this node still needs the user's consent. */
   readonly needsConsent: boolean;
@@ -375,7 +375,7 @@ function whyInert(
   ].join('; ');
 }
 
-/** True if the config's install disk resolves to the node's current system disk. */
+/** Returns true if the config's install disk resolves to the node's current system disk. */
 function hasWantedDisk(config: string, { facts }: NodeObservation): boolean {
   const disks = valueOf(facts.disks);
   const system = valueOf(facts.systemDisk);

@@ -101,7 +101,7 @@ function planStart(draft: Draft, node: NodeSpec, { mayInsertIso }: { readonly ma
   return void planPowerCycle(draft, node.name, { choice, force: false, because });
 }
 
-/** True if the secrets are new or no control plane has etcd. Neither holds for a cluster that is merely shut down. */
+/** Returns true if the secrets are new or no control plane has etcd. Neither holds for a cluster that is merely shut down. */
 function isNewCluster({ input: { cluster, observation, hasNewSecrets } }: Draft): boolean {
   const isBlank = ({ name }: NodeSpec): boolean => {
     const seen = nodeIn(observation, name);

@@ -168,14 +168,14 @@ const ETCD_LOSSES = {
     'its etcd data, which may be the last copy of all Kubernetes data (etcd has no quorum; `ichor backup` and `ichor restore` start it again)',
 };
 
-/** True if the node has etcd data and no healthy voter is observed. */
+/** Returns true if the node has etcd data and no healthy voter is observed. */
 function lacksQuorum({ input }: Draft, seen: NodeObservation): boolean {
   return hasEtcd(seen) && !input.observation.nodes.some(isVoter);
 }
 
 /**
- * The UUIDs of the partitions that the reset deletes. Since Talos 1.12 a reset deletes a volume's partition instead of emptying it. A wiped
- * disk loses all partitions.
+ * Returns the UUIDs of the partitions that the reset deletes. Since Talos 1.12 a reset deletes a volume's partition instead of emptying
+ * it. A wiped disk loses all partitions.
  */
 function droppedPartitions({ facts }: NodeObservation, { volumes, lostDisks }: Target): readonly string[] {
   const ids = isAtLeastMinor(valueOf(facts.talos) ?? '1.11', '1.12') ? volumes : [];
@@ -184,13 +184,13 @@ function droppedPartitions({ facts }: NodeObservation, { volumes, lostDisks }: T
   );
 }
 
-/** True if EPHEMERAL survived, as after a reset of only STATE. Always false before Talos 1.12, where an emptied partition remains too. */
+/** Returns true if EPHEMERAL survived, as after a reset of only STATE. Always false before Talos 1.12, where an emptied partition remains too. */
 export function keepsEphemeral({ facts }: NodeObservation): boolean {
   const isDropped = isAtLeastMinor(valueOf(facts.talos) ?? '1.11', '1.12');
   return isDropped && valueOf(facts.disks)?.some(({ contents }) => contents.includes('EPHEMERAL')) === true;
 }
 
-/** True if a machine in maintenance mode shows that this target is already wiped. */
+/** Returns true if a machine in maintenance mode shows that this target is already wiped. */
 function isWiped({ facts }: NodeObservation, targetName: string): boolean {
   const hasTalos = ({ contents }: ObservedDisk): boolean =>
     contents.includes('STATE') || contents.includes('EPHEMERAL');

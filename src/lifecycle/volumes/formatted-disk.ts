@@ -81,7 +81,7 @@ function describeModel({ model, sizeBytes }: ObservedDisk): string {
   return [model, decimalSize(sizeBytes)].filter(Boolean).join(', ');
 }
 
-/** The machine with the system disk that its install will choose. */
+/** Returns the machine with the system disk that its install will choose. */
 function asInstalled({ draft, node, observed }: VolumeWork): NodeObservation {
   const chosen = resolveInstallDisk(configOf(draft, node.name), valueOf(observed.facts.disks) ?? []);
   if (chosen.kind !== 'found' || valueOf(observed.facts.systemDisk) != null) return observed;

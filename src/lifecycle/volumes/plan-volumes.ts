@@ -61,7 +61,7 @@ export function planVolumes(draft: Draft): readonly Finding[] {
   });
 }
 
-/** A new node's config already declares its volumes, so only wait for them. */
+/** Only waits for the volumes, since a new node's config already declares them. */
 function planNewNodeVolumes(work: VolumeWork, declared: readonly DeclaredVolume[]): readonly Finding[] {
   for (const volume of declared)
     if (!isContainer(work.node) || volume.type === 'directory') planReady(work, { volume });
@@ -205,7 +205,7 @@ function planRemovals(work: VolumeWork, old: readonly OldVolume[], isIncomplete:
   return except(old, removed);
 }
 
-/** The documents that Talos would accept now, and that would break their volume at the next boot. */
+/** Returns the documents that Talos would accept now, and that would break their volume at the next boot. */
 function riskyDocuments(
   work: VolumeWork,
   needs: readonly VolumeNeed[],
@@ -240,7 +240,7 @@ function unencryptedFindings(work: VolumeWork, ids: readonly string[], wanted: s
   });
 }
 
-/** The documents whose only differences are settings that were never in the file. They are kept unless `--prune` is given. */
+/** Returns the documents whose only differences are settings that were never in the file. They are kept unless `--prune` is given. */
 function foreignDocuments(differences: readonly ConfigDifference[]): readonly string[] {
   const isForeign = ({ change, mayGo, wasFound, isUndecided }: ConfigDifference): boolean =>
     (change === 'removed' || wasFound === true || isUndecided === true) && mayGo !== true;
@@ -264,7 +264,7 @@ function planWaits(work: VolumeWork, needs: readonly VolumeNeed[], sent: readonl
   return locked;
 }
 
-/** True if the volume is ready and matches its declaration, or will grow to match at the next boot. */
+/** Returns true if the volume is ready and matches its declaration, or will grow to match at the next boot. */
 function isReadyAsDeclared({ volume, present, change }: VolumeNeed): boolean {
   if (present?.phase !== 'ready' || change?.kind === 'destroys') return false;
   return present.mountedAt !== undefined || volume.kind !== 'user' || volume.type === 'directory';

@@ -68,7 +68,7 @@ export function planVolumeRecreation(work: VolumeWork, need: VolumeNeed, { talos
   });
 }
 
-/** True if the steps that are planned already may remove what keeps a system volume from being recreated now. */
+/** Returns true if the steps that are planned already may remove what keeps a system volume from being recreated now. */
 function isRelayoutForLaterRound({ draft, node }: VolumeWork, runningTalos: string): boolean {
   const { cluster, observation } = draft.input;
   // Earlier steps may bring the cluster up.
@@ -146,7 +146,7 @@ function whyWrongSlot({ node, observed }: VolumeWork, id: string): string | unde
   return diskSlotFindings(node, observed, id).find(({ severity }) => severity === 'error')?.message;
 }
 
-/** Why the user must recreate the volume manually; undefined if `apply` can do it. */
+/** Explains why the user must recreate the volume manually; undefined if `apply` can do it. */
 function whyOnlyByHand(
   work: VolumeWork,
   need: VolumeNeed,

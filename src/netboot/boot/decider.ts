@@ -14,7 +14,10 @@ import type { BootDirectory, BootingMachine, BootNode } from './directory.ts';
 import type { DiskState } from './disk-state.ts';
 import { DISK_IS_TRIED_FIRST } from './event.ts';
 
-/** A standalone server hears of no wipe. An `armed` one has the secrets, and sees which nodes get installed; a `keyless` one knows no disk. */
+/**
+ * A standalone server is not told of wipes. An `armed` one has the secrets, and sees which nodes get installed; a `keyless` one does not
+ * know what any disk holds.
+ */
 export type Standalone = 'keyless' | 'armed';
 
 export interface BootDeciderOptions {
@@ -23,15 +26,15 @@ export interface BootDeciderOptions {
   directory(): BootDirectory;
   /** The last known state of the node's disk. */
   diskOf(node: string): DiskState;
-  /** The image installed on a node that always boots from the network. Undefined if it is not downloaded yet. */
+  /** The image installed on a node that always boots from the network. It is undefined if it is not downloaded yet. */
   diskTarget(node: BootNode): BootTarget | undefined;
-  /** The configured image of a node with `isDeferred`. Undefined while it is being downloaded. */
+  /** The configured image of a node with `isDeferred`. It is undefined while it is being downloaded. */
   deferredTarget(node: BootNode): BootTarget | undefined;
   /** Kernel arguments that point the node to its config. If empty, the node waits in maintenance mode. */
   configArguments(node: string): readonly string[];
   /** Finds the matchbox profile that matches the labels a machine sends. */
   profileFor?(labels: ReadonlyMap<string, string>): MatchboxBoot | undefined;
-  /** Whether the iPXE binary at this path is available. */
+  /** This says whether the iPXE binary at this path is available. */
   hasFile(path: string): boolean;
   /** How to treat machines that are not in the cluster file. */
   readonly unknown: 'hold' | 'ignore';
@@ -56,7 +59,7 @@ export interface BootDecider {
   leadScript(isOffline?: boolean): string;
 }
 
-/** How long an unknown machine is kept waiting, so that the user can add it to the cluster file. It then boots from its disk. */
+/** This says how long an unknown machine is kept waiting, so that the user can add it to the cluster file. It then boots from its disk. */
 const HOLD_MS = 10 * 60_000;
 /** A machine's hold timer restarts after it has been silent for this long. */
 const HOLD_RESET_MS = 60 * 60_000;
@@ -214,9 +217,9 @@ type BootInstruction =
       /** Kernel arguments in addition to the image's own. */
       readonly args: readonly string[];
       readonly why: string;
-      /** True if the node must boot the same image as is installed on its disk. */
+      /** This is true if the node must boot the same image as is installed on its disk. */
       readonly isInstalled?: true;
-      /** True if the disk may hold Talos after all. */
+      /** This is true if the disk may hold Talos after all. */
       readonly triesDisk?: true;
     };
 
@@ -246,8 +249,8 @@ const WIPE_ARGUMENT = `${WIPE_KEY}=system`;
 const SERVED_BY = 'served by `ichor serve netboot`';
 
 /**
- * The UKI to boot directly, since Secure Boot firmware would reject an unsigned iPXE. If iPXE is already running, its script names the same
- * image.
+ * Returns the UKI to boot directly, since Secure Boot firmware would reject an unsigned iPXE. If iPXE is already running, its script names
+ * the same image.
  */
 function signedImage(target: BootTarget, { firmware, ipxe }: BootClient): string | undefined {
   const { files } = target.image;

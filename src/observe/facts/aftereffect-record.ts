@@ -34,7 +34,7 @@ const DIGESTED = { isDigested: true } as const;
 /** The memories whose values Ichor 0.7.0 had digested already. */
 const ALWAYS_DIGESTED: readonly string[] = ['module', 'udev', 'etcFile', 'containers'];
 
-/** Undefined if the annotation is missing or malformed. Entries of a newer Ichor are left out. */
+/** Returns undefined if the annotation is missing or malformed. Entries of a newer Ichor are left out. */
 export function parseAftereffects(annotations: Readonly<Record<string, string>>): AftereffectRecord | undefined {
   const written = readAnnotation(annotations);
   if (written === undefined) return undefined;

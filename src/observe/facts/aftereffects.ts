@@ -13,7 +13,10 @@ export function aftereffectsOn({ facts }: NodeObservation): readonly Aftereffect
 
 type Facts = { readonly [Name in 'kubernetesNode' | 'bootId' | 'config']?: FactValues[Name] | undefined };
 
-/** The record is written before the config is sent, so an entry whose edit is still pending does not count. */
+/**
+ * Returns the aftereffects that hold on the node. The record is written before the config is sent, so an entry whose edit is still pending
+ * does not count.
+ */
 export function aftereffectsIn({ kubernetesNode, bootId, config }: Facts): readonly Aftereffect[] {
   const record = kubernetesNode?.aftereffects;
   if (record === undefined || record.bootId !== bootId) return [];
@@ -21,7 +24,7 @@ export function aftereffectsIn({ kubernetesNode, bootId, config }: Facts): reado
   return record.entries.filter((entry) => !pending.some((one) => isSameSubject(one, entry) && one.to === entry.to));
 }
 
-/** The clauses of what stays until the next boot, each once. */
+/** Returns a clause for each setting that remains in effect until the next boot, without duplicates. */
 export function stayingTexts(aftereffects: readonly Aftereffect[]): readonly string[] {
   return [...new Set(aftereffects.flatMap(({ kind, text }) => (kind === 'stays' ? text : [])))];
 }

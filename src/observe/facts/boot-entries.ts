@@ -1,6 +1,6 @@
 /**
- * Which image a node runs, and which one its next boot starts. They differ once an installer has run, and after a choice in the boot menu, which
- * holds for one boot. systemd-boot shows both in EFI variables; for GRUB see `grub-entries.ts`.
+ * Reads which image a node runs, and which one its next boot starts. They differ once an installer has run, and after a choice in the boot
+ * menu, which holds for one boot. systemd-boot shows both in EFI variables; for GRUB see `grub-entries.ts`.
  */
 import * as z from 'zod';
 import { comparableVersion } from '../../catalog/builds.ts';
@@ -50,13 +50,13 @@ export function bootEntriesOf({ facts }: NodeObservation): BootEntries | undefin
   return facts.bootEntries && valueOf(facts.bootEntries);
 }
 
-/** The node's entries if its next boot starts another image than the one that it runs. */
+/** Returns the node's entries if its next boot starts another image than the one that it runs. */
 export function otherNextBoot(node: NodeObservation): BootEntries | undefined {
   const entries = bootEntriesOf(node);
   return entries?.next === entries?.booted ? undefined : entries;
 }
 
-/** Like `otherNextBoot`, but only if that image may not boot: it was passed over in the boot menu, or its installer has failed. */
+/** Works like `otherNextBoot`, but only if that image may not boot: it was passed over in the boot menu, or its installer has failed. */
 export function bypassedDefault(node: NodeObservation): BootEntries | undefined {
   const entries = otherNextBoot(node);
   return entries?.installer === undefined ? entries : undefined;
@@ -70,7 +70,7 @@ export function versionOfEntry(entry: string): string {
   return comparableVersion(ENTRY.exec(entry)?.[1] ?? '');
 }
 
-/** A variable has four bytes of attributes, and then UTF-16 strings that each end with a zero. */
+/** Decodes the entries in an EFI variable. A variable has four bytes of attributes, and then UTF-16 strings that each end with a zero. */
 async function readEntries({ session, options }: FactSource, variable: string): Promise<readonly string[]> {
   try {
     const bytes = await session.readFile(`/sys/firmware/efi/efivars/${variable}-${SYSTEMD_BOOT}`, options);

@@ -28,8 +28,8 @@ export const fallbackFact: FactReaders<'mayFallBack'> = {
 };
 
 /**
- * Whether this is the first boot of an image that an upgrade has written. Talos keeps the fallback until the node is ready, and then logs that it
- * drops it (siderolabs/talos runtime/drop_upgrade_fallback.go).
+ * Returns whether this is the first boot of an image that an upgrade has written. Talos keeps the fallback until the node is ready, and
+ * then logs that it drops it (siderolabs/talos runtime/drop_upgrade_fallback.go).
  */
 export async function readIsUpgradeBoot(
   session: TalosNodeSession | undefined,

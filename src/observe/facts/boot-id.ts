@@ -15,7 +15,7 @@ export const bootIdFact: FactReaders<'bootId'> = {
   },
 };
 
-/** Whether the node has rebooted since `before`, the observation taken just before this run's call. */
+/** Returns whether the node has rebooted since `before`, the observation taken just before this run's call. */
 export function hasRebooted(node: NodeObservation, before: Observation | undefined): boolean {
   const earlier = before === undefined ? undefined : nodeIn(before, node.node);
   const was = earlier === undefined ? undefined : valueOf(earlier.facts.bootId);

@@ -54,12 +54,12 @@ function usesBundle(config: string, name: SecretName, bundle: SecretsBundle): bo
   return encrypting === undefined ? undefined : encryptionKeysOf(bundle).some(({ secret }) => secret === encrypting);
 }
 
-/** The secret's current value in the bundle, plus its new value during a rotation. */
+/** Returns the secret's current value in the bundle, plus its new value during a rotation. */
 function valuesIn(bundle: SecretsBundle, name: SecretName): readonly SecretValue[] {
   return [secretIn(bundle, name), bundle.ichor?.rotation?.next[name]].filter((value) => value !== undefined);
 }
 
-/** A prefix of the fingerprint from `openssl x509 -fingerprint -sha256`. */
+/** Returns a prefix of the fingerprint from `openssl x509 -fingerprint -sha256`. */
 function fingerprint(pem: string): string {
   return createHash('sha256')
     .update(Buffer.from(pem.replaceAll(/-----[^-]+-----/g, ''), 'base64'))

@@ -12,7 +12,7 @@ export interface BundleMatch {
 
 export interface SecretState {
   readonly name: SecretName;
-  /** `unknown`: no node that holds this secret was read. */
+  /** The state is `unknown` if no node that holds this secret was read. */
   readonly state: 'current' | 'in-rotation' | 'outdated' | 'unknown';
   /** The nodes that use a different value. */
   readonly differsOn: readonly string[];
@@ -31,7 +31,7 @@ export interface BundleState {
 export interface NodeBundleEvidence {
   readonly node: string;
   readonly isControlPlane: boolean;
-  /** The outcome of the TLS handshake with the bundle's Talos CA. Undefined for a node that is silent or in maintenance mode. */
+  /** The outcome of the TLS handshake with the bundle's Talos CA. It is undefined for a node that is silent or in maintenance mode. */
   readonly handshake: 'accepted' | 'refused' | undefined;
   readonly match: BundleMatch | undefined;
 }
@@ -58,8 +58,9 @@ export function judgeBundle(
 }
 
 /**
- * The control planes that refuse the bundle because it is outdated. If another control plane accepts the bundle, the refusing ones belong to
- * another cluster. The exception is an accepting node that trusts an extra CA, which means that somebody else's rotation is half done.
+ * Returns the control planes that refuse the bundle because it is outdated. If another control plane accepts the bundle, the refusing ones
+ * belong to another cluster. The exception is an accepting node that trusts an extra CA, which means that somebody else's rotation is half
+ * done.
  */
 function controlPlanesRefusingBundle(nodeEvidence: readonly NodeBundleEvidence[]): readonly NodeBundleEvidence[] {
   const planes = nodeEvidence.filter(({ isControlPlane }) => isControlPlane);

@@ -21,7 +21,7 @@ import type { WantedConfig } from '../machine-config/wanted-config.ts';
 
 export interface ConfigTrial {
   readonly isTried: boolean;
-  /** True if every tried change matches the cluster file. */
+  /** This is true if every tried change matches the cluster file. */
   readonly isWanted: boolean;
   /** The number of config changes since boot, including reverts from try mode. */
   readonly changes: number;
@@ -51,7 +51,7 @@ function areTriedChangesWanted(
   );
 }
 
-/** True if `place` equals `whole` or lies below it. Both arguments are key paths, encoded as JSON arrays. */
+/** Returns true if `place` equals `whole` or lies below it. Both arguments are key paths, encoded as JSON arrays. */
 function isPartOf(place: string, whole: string): boolean {
   return place === whole || place.startsWith(`${whole.slice(0, -1)},`);
 }
@@ -60,12 +60,12 @@ export function triesConfig(node: NodeObservation | undefined): boolean {
   return node !== undefined && valueOf(node.facts.configTrial)?.isTried === true;
 }
 
-/** True if the node runs the file's config in try mode, whether sent by this run or by an interrupted one. */
+/** Returns true if the node runs the file's config in try mode, whether sent by this run or by an interrupted one. */
 export function triesWantedConfig(node: NodeObservation | undefined): boolean {
   return triesConfig(node) && node !== undefined && valueOf(node.facts.configTrial)?.isWanted === true;
 }
 
-/** Whether the node's running config has changed since this run's call. */
+/** Returns whether the node's running config has changed since this run's call. */
 export function hasChangedConfig(node: NodeObservation, before: Observation | undefined): boolean {
   const earlier = before === undefined ? undefined : nodeIn(before, node.node);
   const was = earlier === undefined ? undefined : valueOf(earlier.facts.configTrial);

@@ -56,34 +56,34 @@ import { FIREWALL } from '../../talos/settings/rows/network.ts';
 import { withoutSameMeaning } from '../machine-config/same-meaning.ts';
 
 export interface ConfigReading {
-  /** The node's addresses with prefix lengths. Called only if etcd's subnets differ. */
+  /** The node's addresses with prefix lengths. It is called only if etcd's subnets differ. */
   readonly addresses?: () => Promise<readonly string[]>;
   readonly wanted: WantedConfig;
   readonly digest: Digest;
-  /** The node's Talos version. Called only if the configs differ. */
+  /** The node's Talos version. It is called only if the configs differ. */
   readonly talos: () => Promise<string>;
-  /** The prerequisite for its held-back config that the node lacks. Called only if the node does not run that config yet. */
+  /** The prerequisite for its held-back config that the node lacks. It is called only if the node does not run that config yet. */
   readonly whyHeldBack?: () => Promise<string | undefined>;
-  /** The machine's links. Called only if the configs differ. Without them, link selectors are compared literally. */
+  /** The machine's links. It is called only if the configs differ. Without them, link selectors are compared literally. */
   readonly links?: () => Promise<readonly MachineLink[]>;
   /** A container ignores the settings for the install and for Talos' own partitions. */
   readonly isContainer?: boolean;
   /** Gets the texts that are compared. They hold secrets. */
   readonly onConfigs?: ((configs: HeldConfigs) => void) | undefined;
-  /** `file` if the running config was rendered from an earlier version of the cluster file. */
+  /** This is `file` if the running config was rendered from an earlier version of the cluster file. */
   readonly origin?: Origin;
 }
 
 export interface HeldConfigs {
   /** The config that the node runs, and any other that it has stored for its next boot. */
   readonly held: readonly string[];
-  /** The cluster file's config in the node's form. Absent if there is no file. */
+  /** The cluster file's config in the node's form. It is absent if there is no file. */
   readonly wanted?: string;
   /** Recognises the settings of the running config that are Talos' defaults. */
   readonly isDefault?: IsDefault | undefined;
 }
 
-/** Undefined when the node has no active config. Needs os:admin. */
+/** Returns undefined when the node has no active config. Needs os:admin. */
 export async function readConfig(
   session: Pick<ResourceCalls, 'getResource' | 'listResources'>,
   reading: ConfigReading,
@@ -272,7 +272,7 @@ async function compareStagedConfig(
   return { unwantedStored: all, ...(isStagedByOthers(nodeConfigs) ? {} : { isStagedByIchor: true }) };
 }
 
-/** The wanted config in the running config's format. Changes are taken from this form. */
+/** Returns the wanted config in the running config's format. Changes are taken from this form. */
 export function wantedForm(running: string, wanted: WantedConfig, links: readonly MachineLink[]): string {
   const nearer = closestVariant(running, wanted);
   return running === nearer.config ? nearer.config : nearestComparison(running, nearer, links).config;

@@ -1,4 +1,4 @@
-/** A machine's disks, what is on them, and which one Talos is installed on. */
+/** Reads a machine's disks, what is on them, and which one Talos is installed on. */
 import type { DiscoveredVolume as ContentRow } from '../../images/disks/disk.ts';
 import { foreignContent } from '../../images/disks/foreign.ts';
 import type { CallOptions, TalosNodeSession } from '../../talos-api/port.ts';
@@ -36,7 +36,7 @@ export async function readDisks(session: TalosNodeSession, options: CallOptions)
   });
 }
 
-/** Reads which disk Talos is installed on. Null when Talos runs from memory. */
+/** Reads which disk Talos is installed on. The result is null when Talos runs from memory. */
 export async function readSystemDisk(session: TalosNodeSession, options: CallOptions): Promise<SystemDisk | null> {
   const system = await readOne(session, systemDiskKind, undefined, options);
   if (system === undefined || system.devPath === '') return null;
@@ -132,12 +132,12 @@ function contentOf(disk: string, { name, parent, content, partitionLabel }: Disc
   return [partitionLabel || content || name];
 }
 
-/** True if Talos recognizes nothing on the disk. It may still hold data: Talos has no probe for NTFS, exFAT, bcache or a RAID member. */
+/** Returns true if Talos recognizes nothing on the disk. It may still hold data: Talos has no probe for NTFS, exFAT, bcache or a RAID member. */
 export function hasNoKnownContent({ contents, foreign, isUnread }: ObservedDisk): boolean {
   return contents.length === 0 && foreign === undefined && isUnread !== true;
 }
 
-/** True if only the kernel knows the disk's partitions, as with an MBR. Talos takes such a disk for blank, and overwrites it. */
+/** Returns true if only the kernel knows the disk's partitions, as with an MBR. Talos takes such a disk for blank, and overwrites it. */
 export function hasOnlyUnknownPartitions({ name, contents, partitions }: ObservedDisk): boolean {
   return partitions?.length === 0 && contents.length > 0 && contents.every((content) => content.startsWith(name));
 }

@@ -17,7 +17,7 @@ export function etcdClusters(nodes: readonly NodeObservation[]): readonly (reado
   return clusters.map((cluster) => cluster.nodes);
 }
 
-/** The ids of the etcd members that a node lists. A list without the node's own id is ignored, since it came from another cluster. */
+/** Returns the ids of the etcd members that a node lists. A list without the node's own id is ignored, since it came from another cluster. */
 function membersOf(etcd: EtcdObservation | undefined): readonly string[] {
   if (etcd?.kind !== 'member') return [];
   const ids = etcd.members.map(({ id }) => id);

@@ -1,4 +1,4 @@
-/** One etcd member's report on its database and the cluster's alarms. */
+/** Reads one etcd member's report on its database and the cluster's alarms. */
 import { alarmsIn, isAlarm, type EtcdAlarmName } from '../../talos-api/etcd-alarms.ts';
 import { formatEtcdMemberId } from '../../talos-api/etcd-id.ts';
 import type { CallOptions, TalosNodeSession } from '../../talos-api/port.ts';

@@ -33,7 +33,7 @@ export async function readQuota(session: TalosNodeSession, options: CallOptions)
   return quotaOf((await readActiveMachineConfig(session, options))?.text ?? '');
 }
 
-/** The etcd quota, in bytes, under this machine config. */
+/** Returns the etcd quota, in bytes, under this machine config. */
 export function quotaOf(config: string): number {
   const documents = etcdAsFields(configValues(config) ?? []);
   const quotas = documents.map((one) => Number(valueAt(one, 'cluster', 'etcd', 'extraArgs', 'quota-backend-bytes')));

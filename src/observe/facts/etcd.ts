@@ -12,7 +12,7 @@ import type { CallOptions, EtcdMemberStatus, ServiceInfo, TalosNodeSession } fro
 import { read, unread, type EtcdMember, type EtcdObservation, type Fact } from './observation.ts';
 import { readPartitionLabels } from './disks.ts';
 
-/** Created by etcd's first start. Reading it as a file gives "invalid argument" if it exists, and "not found" otherwise. */
+/** etcd creates this folder at its first start. Reading it as a file gives "invalid argument" if it exists, and "not found" otherwise. */
 const ETCD_DATA = '/var/lib/etcd/member';
 
 /** While etcd has no leader, Kubernetes API requests would time out. The observer skips them and reports this value instead. */
@@ -97,7 +97,7 @@ async function askMember(
   }
 }
 
-/** The minor whose format the member's data has. A learner may not have received the cluster's version yet. */
+/** Returns the minor whose format the member's data has. A learner may not have received the cluster's version yet. */
 export function storageVersionOf({ storageVersion, isLearner }: EtcdMemberStatus): string | undefined {
   return isLearner ? undefined : /^\d+\.\d+/.exec(storageVersion)?.[0];
 }
@@ -141,7 +141,7 @@ function noDataObservation({ state, events }: ServiceInfo): EtcdObservation {
   };
 }
 
-/** True once etcd's volumes are ready. The service reaches the state Preparing only after "Waiting for volumes". */
+/** Returns true once etcd's volumes are ready. The service reaches the state Preparing only after "Waiting for volumes". */
 function hasVolumes(service: ServiceInfo): boolean {
   return service.state === 'Preparing' || service.events.some((event) => event.state === 'Preparing');
 }

@@ -13,13 +13,13 @@ export interface FactSource {
   readonly session: TalosNodeSession;
   readonly mode: 'maintenance' | 'secure';
   readonly options: CallOptions;
-  /** Returns why `/readyz` fails on this machine's API server, or undefined. Absent if the machine is reached only through another node. */
+  /** Returns why `/readyz` fails on this machine's API server, or undefined. It is absent if the machine is reached only through another node. */
   readonly askApiServer?: (() => Promise<string | undefined>) | undefined;
-  /** The control plane's Pods, from this machine's API server. Empty if that does not answer. */
+  /** The control plane's Pods, from this machine's API server. It is empty if that does not answer. */
   readonly readMirrorPods?: (() => Promise<readonly LiveObject[]>) | undefined;
   /** The rendered config; undefined when there is none to compare with. */
   readonly wantedConfig?: WantedConfig | undefined;
-  /** Undefined while the cluster has no bundle. */
+  /** This is undefined while the cluster has no bundle. */
   readonly bundle?: SecretsBundle | undefined;
   /** The secrets that this run rotates. */
   readonly secretChanges?: readonly SecretChange[] | undefined;

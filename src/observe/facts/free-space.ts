@@ -4,7 +4,7 @@ import type { PartitionExtent } from './observation.ts';
 
 export interface PartitionTable {
   readonly partitions: readonly DiscoveredVolume[];
-  /** Keyed by device path. */
+  /** This is keyed by device path. */
   readonly diskSizes: ReadonlyMap<string, number>;
 }
 
@@ -12,8 +12,9 @@ export interface PartitionTable {
 const EDGE_BYTES = 2 ** 20;
 
 /**
- * The free bytes into which Talos can grow a partition. Undefined if the node reports no partition offsets (before Talos 1.12). Talos finds
- * none after an empty entry of the table, which a deleted partition leaves unless it was the last (go-blockdevice `AvailablePartitionGrowth`).
+ * Returns the free bytes into which Talos can grow a partition. The result is undefined if the node reports no partition offsets (before
+ * Talos 1.12). Talos finds none after an empty entry of the table, which a deleted partition leaves unless it was the last (go-blockdevice
+ * `AvailablePartitionGrowth`).
  */
 export function freeBytesAfter(location: string, table: PartitionTable): number | undefined {
   const own = table.partitions.find(({ devPath }) => devPath === location);
@@ -27,7 +28,10 @@ export function freeBytesAfter(location: string, table: PartitionTable): number 
   return pieces.find(({ from }) => from === end)?.bytes ?? 0;
 }
 
-/** The largest gap on a disk, treating the partition `without` as deleted. Undefined if the node reports no partition offsets. */
+/**
+ * Returns the largest gap on a disk, treating the partition `without` as deleted. The result is undefined if the node reports no partition
+ * offsets.
+ */
 export function largestGapBytes(disk: string, table: PartitionTable, without?: string): number | undefined {
   const pieces = freeGaps(disk, table, without);
   return pieces === undefined ? undefined : Math.max(0, ...pieces.map(({ bytes }) => bytes));
@@ -38,7 +42,7 @@ export interface Gap {
   readonly bytes: number;
 }
 
-/** Undefined if the node reports no partition offsets. */
+/** Returns undefined if the node reports no partition offsets. */
 export function extentsOn(
   disk: string,
   partitions: readonly DiscoveredVolume[],

@@ -22,25 +22,25 @@ const UNKNOWN_DEFAULT =
 /** Talos keeps two files of 5 MiB for each service, from 1.12 on. */
 const STORED_LOGS = ['/var/log/machined.log', '/var/log/machined.log.1'];
 
-/** True if systemd-boot has not started the node. A node that always boots from the network counts too. */
+/** Returns true if systemd-boot has not started the node. A node that always boots from the network counts too. */
 export function hasGrub({ facts: { bootEntries } }: Seen): boolean {
   if (bootEntries === undefined) return false;
   if (bootEntries.kind === 'read') return bootEntries.value.loader === 'grub';
   return bootEntries.why === NOT_SYSTEMD_BOOT || bootEntries.why === UNKNOWN_DEFAULT;
 }
 
-/** True if the node may have been started from GRUB's menu, past a default that does not boot. */
+/** Returns true if the node may have been started from GRUB's menu, past a default that does not boot. */
 export function hasUnknownDefault({ facts: { bootEntries } }: Seen): boolean {
   return bootEntries?.kind === 'unread' && bootEntries.why === UNKNOWN_DEFAULT;
 }
 
-/** The slot that GRUB has started. Undefined after a kexec, which always starts the default. */
+/** Returns the slot that GRUB has started. The result is undefined after a kexec, which always starts the default. */
 export function bootedSlot({ facts }: Seen): string | undefined {
   const words = valueOf(facts.kernelArgs)?.commandLine ?? [];
   return words.flatMap((word) => /^BOOT_IMAGE=.*\/([AB])\/vmlinuz$/.exec(word)?.[1] ?? [])[0];
 }
 
-/** All that a node reports of its image. */
+/** Returns all that a node reports of its image. */
 export function imageSignature({ facts }: Seen): string | undefined {
   const [talos, extensions] = [valueOf(facts.talos), valueOf(facts.extensions)];
   if (talos === undefined || extensions === undefined) return undefined;
@@ -52,7 +52,7 @@ export function grubFallbackOf(seen: Seen): GrubFallback | undefined {
   return hasGrub(seen) && node?.grubFallback?.machineId === node?.machineId ? node?.grubFallback : undefined;
 }
 
-/** The record of the node's last upgrade, if the node has rebooted since and still runs the image from before it. */
+/** Returns the record of the node's last upgrade, if the node has rebooted since and still runs the image from before it. */
 export function abandonedUpgrade(seen: Seen): GrubFallback | undefined {
   const [record, bootId, slot] = [grubFallbackOf(seen), valueOf(seen.facts.bootId), bootedSlot(seen)];
   if (record?.image === undefined || bootId === undefined || bootId === record.bootId) return undefined;
@@ -64,7 +64,7 @@ export function abandonedUpgrade(seen: Seen): GrubFallback | undefined {
   return isSame ? record : undefined;
 }
 
-/** Undefined if nothing shows or suggests another default. Asks the node only if an upgrade has not led to its image. */
+/** Returns undefined if nothing shows or suggests another default. Asks the node only if an upgrade has not led to its image. */
 export async function readGrubEntries(
   seen: Seen,
   session: TalosNodeSession,
@@ -92,8 +92,9 @@ export async function readGrubEntries(
 }
 
 /**
- * Whether the recorded installer has changed the default, and nothing has changed it back. An installer that succeeds notes a fallback in META.
- * Talos' revert deletes that note silently. Otherwise the first boot that gets ready drops it and logs that, whichever image it runs.
+ * Returns whether the recorded installer has changed the default, and nothing has changed it back. An installer that succeeds notes a
+ * fallback in META. Talos' revert deletes that note silently. Otherwise the first boot that gets ready drops it and logs that, whichever
+ * image it runs.
  */
 async function readIsStillDefault(
   { installer }: GrubFallback,

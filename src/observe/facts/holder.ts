@@ -1,4 +1,4 @@
-/** The format of a run's identity in the Lease and in cordon annotations. Later runs parse it, including runs of other Ichor releases. */
+/** Defines the format of a run's identity in the Lease and in cordon annotations. Later runs parse it, including runs of other Ichor releases. */
 import type { LockOwner } from '../../store/lock.ts';
 import { isProcessAlive } from '../../base/file-lock.ts';
 
@@ -14,7 +14,7 @@ export function isRunOf(holder: string, host: string, runId: string): boolean {
   return holder.endsWith(` on ${host}, run ${runId})`);
 }
 
-/** True if the holder's run was on this computer and its process has exited. A killed run's Lease stays until another run takes it over. */
+/** Returns true if the holder's run was on this computer and its process has exited. A killed run's Lease stays until another run takes it over. */
 export function wasKilledOn(thisHost: string, holder: string): boolean {
   const [, pid, host] = /\(process (\d+) on (.+), run \S+\)$/.exec(holder) ?? [];
   return host === thisHost && !isProcessAlive(Number(pid));

@@ -19,7 +19,10 @@ export function whyChangeMustWait(cluster: Cluster, observation: Observation, no
   return whyCanaryHolds(cluster, observation) ?? whyWaveHolds(cluster, observation, node);
 }
 
-/** Cluster-wide reasons to wait: etcd is degraded, or the Kubernetes API or the canary does not answer. The control planes in `without` may be down. */
+/**
+ * Returns a cluster-wide reason to wait: etcd is degraded, or the Kubernetes API or the canary does not answer. The control planes in
+ * `without` may be down.
+ */
 export function whyClusterNotReady(
   cluster: Cluster,
   observation: Observation,
@@ -32,7 +35,7 @@ export function whyClusterNotReady(
   return whyEtcdNotReady(cluster, observation, without) ?? whyNoApi ?? whyCanaryHolds(cluster, observation);
 }
 
-/** True if the Kubernetes API is all that a change would wait for. Any pending setting may then be the one that brings it back. */
+/** Returns true if the Kubernetes API is all that a change would wait for. Any pending setting may then be the one that brings it back. */
 export function lacksOnlyKubernetes(cluster: Cluster, observation: Observation): boolean {
   if (observation.kubernetes.kind !== 'unread') return false;
 

@@ -57,7 +57,7 @@ export function identityOf(links: readonly ObservedLink[], system: SystemIdentit
   };
 }
 
-/** The node's current addresses with prefix lengths. Talos omits loopback and Kubernetes addresses. */
+/** Returns the node's current addresses with prefix lengths. Talos omits loopback and Kubernetes addresses. */
 export async function readAddresses(session: TalosNodeSession, options: CallOptions): Promise<readonly string[]> {
   return (await readOne(session, nodeAddressKind, 'current-no-k8s', options))?.addresses ?? [];
 }

@@ -23,7 +23,7 @@ export const unbootedImageFact: FactReaders<'unbootedImage'> = {
 
 export interface LastInstaller {
   readonly image: string;
-  /** False if the installer is still running or has failed. */
+  /** This is false if the installer is still running or has failed. */
   readonly isWritten: boolean;
   /** It has made its image GRUB's default, which a later failure does not undo. */
   readonly isDefault?: true;

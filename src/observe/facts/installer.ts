@@ -28,7 +28,7 @@ export function installerState(seen: NodeObservation, wanted: string): Installer
   return { verdict: isReported ? 'same' : 'unknown' };
 }
 
-/** The installer of the running image, if the record proves it. */
+/** Returns the installer of the running image, if the record proves it. */
 export function recordedInstaller(seen: NodeObservation): string | undefined {
   const { image, writtenIn } = installerRecord(seen) ?? {};
   if (writtenIn === undefined) return image;
@@ -37,7 +37,7 @@ export function recordedInstaller(seen: NodeObservation): string | undefined {
   return bootId !== undefined && bootId !== writtenIn && valueOf(seen.facts.isUpgradeBoot) === true ? image : undefined;
 }
 
-/** The record of the node's present installation. */
+/** Returns the record of the node's present installation. */
 export function installerRecord({ facts }: NodeObservation): InstallerRecord | undefined {
   const node = valueOf(facts.kubernetesNode);
   const record = node?.installer;

@@ -1,4 +1,4 @@
-/** The addresses that nodes have, or will have once they are installed. */
+/** Collects the addresses that nodes have, or will have once they are installed. */
 import type { KnownIps } from '../../spec/etcd-starter.ts';
 import { wantedIp } from '../../spec/model.ts';
 import { addressesOf } from './node-moves.ts';

@@ -13,10 +13,10 @@ export type KubernetesComponentName = (typeof STATIC_POD_COMPONENTS)[number] | '
 export interface KubernetesComponentState {
   readonly name: KubernetesComponentName;
   readonly wantedImage: string;
-  /** Set only for static pods. The kubelet's version comes from its Node, and kube-proxy follows its DaemonSet. */
+  /** This is set only for static pods. The kubelet's version comes from its Node, and kube-proxy follows its DaemonSet. */
   readonly runningImage?: string;
   readonly isReady?: boolean;
-  /** Why the container is waiting. */
+  /** This says why the container is waiting. */
   readonly why?: string;
   readonly flags?: ComponentFlags;
 }

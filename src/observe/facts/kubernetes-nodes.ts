@@ -1,4 +1,4 @@
-/** Facts about Kubernetes Nodes, used to decide whether a node may be disrupted. */
+/** Has the facts about Kubernetes Nodes that decide whether a node may be disrupted. */
 import { wantedIp } from '../../spec/model.ts';
 import { nodeIn, valueOf, type KubernetesNodeObservation, type Observation } from './observation.ts';
 import type { Fleet } from './machine-spec.ts';
@@ -10,34 +10,34 @@ export function registeredNode(name: string, observation: Observation): Kubernet
   return known ?? valueOf(observation.kubernetes)?.nodes.find((node) => node.name === name);
 }
 
-/** True if the Node exists and is NotReady for a reason other than a missing CNI. */
+/** Returns true if the Node exists and is NotReady for a reason other than a missing CNI. */
 export function isNotReady(name: string, observation: Observation): boolean {
   const node = registeredNode(name, observation);
   return node !== undefined && !node.ready && !node.waitsForCni;
 }
 
-/** True if both Nodes belong to the same machine and installation, which means that it was renamed. */
+/** Returns true if both Nodes belong to the same machine and installation, which means that it was renamed. */
 export function belongToSameMachine(one: KubernetesNodeObservation, other: KubernetesNodeObservation): boolean {
   const { machineId, systemUuid } = one;
   if (machineId === undefined || systemUuid === undefined) return false;
   return machineId === other.machineId && systemUuid === other.systemUuid;
 }
 
-/** True if an unfinished rename has left a machine with two Nodes. */
+/** Returns true if an unfinished rename has left a machine with two Nodes. */
 export function hasSecondNode({ kubernetes }: Observation): boolean {
   const nodes = valueOf(kubernetes)?.nodes ?? [];
   return nodes.some((one) => !one.ready && nodes.some((other) => other !== one && belongToSameMachine(one, other)));
 }
 
 /**
- * True if the cluster has more than one Node, so there may be storage replicas to wait for. Unschedulable Nodes count, since they can hold
- * replicas.
+ * Returns true if the cluster has more than one Node, so there may be storage replicas to wait for. Unschedulable Nodes count, since they
+ * can hold replicas.
  */
 export function hasOtherNodes({ kubernetes }: Observation): boolean {
   return (valueOf(kubernetes)?.nodes.length ?? 0) > 1;
 }
 
-/** NotReady Nodes that match no node in the cluster file. They still count, since removing a dead node from the file does not fix it. */
+/** Returns the NotReady Nodes that match no node in the cluster file. They still count, since removing a dead node from the file does not fix it. */
 export function deadUnnamedNodes(cluster: Fleet, { kubernetes, nodes: seen }: Observation): readonly string[] {
   const all = valueOf(kubernetes)?.nodes ?? [];
   return all

@@ -83,7 +83,7 @@ export class KubernetesReader {
     return unread(problems[0] ?? 'no configured control plane answers');
   }
 
-  /** The creation time of the cluster that answered last. Undefined if none answers. */
+  /** Returns the creation time of the cluster that answered last. The result is undefined if none answers. */
   async bornAt(signal: AbortSignal): Promise<number | undefined> {
     const latest = await this.#latest?.answer;
     const session = latest?.kind === 'read' ? this.#sessions.get(latest.value.server) : undefined;
@@ -93,12 +93,12 @@ export class KubernetesReader {
     return this.#creationTime?.at;
   }
 
-  /** The full Node from the last read, including fields that an observation omits. */
+  /** Returns the full Node from the last read, including fields that an observation omits. */
   nodeNamed(name: string): KubernetesNode | undefined {
     return this.#nodes.find((node) => node.name === name);
   }
 
-  /** The session that answered last, for health checks. */
+  /** Returns the session that answered last, for health checks. */
   session(): KubernetesSession | undefined {
     return this.#preferred === undefined ? undefined : this.#sessions.get(this.#preferred);
   }
@@ -113,7 +113,7 @@ export class KubernetesReader {
     this.#sessions.clear();
   }
 
-  /** Why `/readyz` fails at that address; undefined if it passes. Rejects if there is no answer, since a firewall may be the cause. */
+  /** Explains why `/readyz` fails at that address; undefined if it passes. Rejects if there is no answer, since a firewall may be the cause. */
   async whyNotReady(address: string, signal: AbortSignal): Promise<string | undefined> {
     try {
       await this.#sessionAt(address).ready({ signal, timeoutMs: READY_MS });
@@ -125,7 +125,7 @@ export class KubernetesReader {
     }
   }
 
-  /** The Pods of all control plane components, from the API server at that address. Empty if it does not answer. */
+  /** Returns the Pods of all control plane components, from the API server at that address. The result is empty if it does not answer. */
   mirrorPods(address: string, signal: AbortSignal): Promise<readonly LiveObject[]> {
     const pods = { apiVersion: 'v1', plural: 'pods', namespace: 'kube-system', labelSelector: 'tier=control-plane' };
     const { objects } = this.#sessionAt(address);
@@ -181,7 +181,7 @@ export function kubernetesNodeOf(
   return read(node ?? null, observed.source);
 }
 
-/** Whether the Node's kubelet has reported from this boot. For a container, the kubelet knows only the kernel's part of the boot id. */
+/** Returns whether the Node's kubelet has reported from this boot. For a container, the kubelet knows only the kernel's part of the boot id. */
 export function hasReportedInBoot(node: KubernetesNodeObservation | undefined, bootId: string): boolean {
   return node?.bootId === bootId.split('@')[0];
 }

@@ -1,4 +1,7 @@
-/** The fields needed to find a machine and order changes to it. Covers both the file's nodes and cluster members missing from the file. */
+/**
+ * Defines the fields needed to find a machine and order changes to it. They cover both the file's nodes and cluster members missing from
+ * the file.
+ */
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
 
 export type MachineSpec = Pick<

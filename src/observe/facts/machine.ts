@@ -1,4 +1,4 @@
-/** The system on a machine: Talos version, stage, extensions and the schematic that they came with. */
+/** Reads the system on a machine: Talos version, stage, extensions and the schematic that they came with. */
 import { comparableVersion } from '../../catalog/builds.ts';
 import { isAtLeastMinor } from '../../catalog/version.ts';
 import { createMemo } from '../../base/once.ts';
@@ -35,7 +35,7 @@ export interface ContactedMachine {
   readonly talos: string | undefined;
 }
 
-/** Undefined while the node has not published its status yet. */
+/** Returns undefined while the node has not published its status yet. */
 export async function readStage(
   session: TalosNodeSession,
   { status, talos }: ContactedMachine,
@@ -65,7 +65,7 @@ async function readPendingReboot(session: TalosNodeSession, options: CallOptions
 
 export interface ExtensionFacts {
   readonly extensions: readonly string[];
-  /** Undefined if the image was not built by an Image Factory. */
+  /** This is undefined if the image was not built by an Image Factory. */
   readonly schematic: string | undefined;
   readonly schematicText: string | undefined;
 }

@@ -18,7 +18,7 @@ const memoryModuleKind = defineKind({
 export interface MemorySizes {
   /** The sum of the modules. */
   readonly installedBytes: number;
-  /** The kernel's total, which Talos holds against its minimum. */
+  /** This is the kernel's total, which Talos compares with its minimum. */
   readonly usableBytes: number;
 }
 
@@ -34,7 +34,7 @@ export const memoryFact: FactReaders<'memoryBytes'> = {
   },
 };
 
-/** Undefined if the machine reports neither size. */
+/** Returns undefined if the machine reports neither size. */
 export async function readMemorySizes(
   session: TalosNodeSession,
   options: CallOptions,
@@ -49,7 +49,7 @@ export async function readMemorySizes(
   return { installedBytes: ofModules || ofKernel, usableBytes: ofKernel || ofModules };
 }
 
-/** Zero if the machine does not serve it. */
+/** Returns the kernel's total memory, or zero if the machine does not report it. */
 async function readKernelTotal(session: TalosNodeSession, options: CallOptions): Promise<number> {
   try {
     return (await session.memory(options)).totalBytes;

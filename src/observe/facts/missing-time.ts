@@ -18,7 +18,7 @@ export const missingTimeFact: FactReaders<'missingTime'> = {
   },
 };
 
-/** Undefined if the machine's time is in sync, or if it reports nothing about it. */
+/** Returns undefined if the machine's time is in sync, or if it reports nothing about it. */
 export async function readMissingTime(
   session: TalosNodeSession,
   options: CallOptions,

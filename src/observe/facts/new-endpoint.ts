@@ -17,11 +17,14 @@ import {
 
 export interface MissingEndpoint {
   readonly why: string;
-  /** Whether the change has to wait for the address. */
+  /** This says whether the change has to wait for the address. */
   holds(difference: ConfigDifference): boolean;
 }
 
-/** Detects a new endpoint address that no node has yet. Undefined if the endpoint is unchanged, already exists, or is outside the cluster. */
+/**
+ * Detects a new endpoint address that no node has yet. The result is undefined if the endpoint is unchanged, already exists, or is outside
+ * the cluster.
+ */
 export function missingEndpoint(cluster: Cluster, observation: Observation): MissingEndpoint | undefined {
   const { host } = cluster.endpoint;
   const differencesOf = (name: string): readonly ConfigDifference[] | undefined => {
@@ -51,8 +54,8 @@ export function missingEndpoint(cluster: Cluster, observation: Observation): Mis
 }
 
 /**
- * The running cluster's endpoint, while the new one does not exist. A joining node gets it for now: without the discovery service, the endpoint
- * is its only way to find the cluster.
+ * Returns the running cluster's endpoint, while the new one does not exist. A joining node gets it for now: without the discovery service,
+ * the endpoint is its only way to find the cluster.
  */
 export function joiningEndpoint(cluster: Cluster, observation: Observation): string | undefined {
   if (observation.kubernetes.kind === 'unread') return undefined;
@@ -81,7 +84,7 @@ function dependsOnNewEndpoint(difference: ConfigDifference): boolean {
   return dropsName || affectsTokens(difference);
 }
 
-/** True if the change sets up this VIP, for Talos or for kube-vip. */
+/** Returns true if the change sets up this VIP, for Talos or for kube-vip. */
 export function introducesVip(vip: string, difference: ConfigDifference): boolean {
   return addsVip(difference) || addsVipExclusion(vip, difference);
 }

@@ -43,7 +43,7 @@ export const OWN_TAINTS = RECORDS.ownedTaints.name;
 const WORDS = { labels: 'label', annotations: 'annotation', taints: 'taint' } as const;
 const KINDS = ['labels', 'annotations', 'taints'] as const;
 
-/** The keys that the running machine wants to write to its Node: from its config, its role and its extensions. */
+/** Returns the keys that the running machine wants to write to its Node: from its config, its role and its extensions. */
 export async function readNodeKeys(
   session: Pick<TalosNodeSession, 'listResources' | 'getResource'>,
   options: CallOptions,
@@ -65,14 +65,14 @@ export async function readNodeKeys(
 }
 
 /**
- * False if this config cannot give the Node any taint. Talos takes taints only from the config (k8s/node_taint_spec.go), and taints a control
- * plane by default.
+ * Returns false if this config cannot give the Node any taint. Talos takes taints only from the config (k8s/node_taint_spec.go), and
+ * taints a control plane by default.
  */
 function mayHaveTaints(config = ''): boolean {
   return /taints/i.test(config) || !/^\s+type: worker$/m.test(config);
 }
 
-/** The taints of a running config that the wanted one no longer has. */
+/** Returns the taints of a running config that the wanted one no longer has. */
 function droppedTaints(running: string, wanted: string): Keys {
   if (running === wanted || !/taints/i.test(running)) return {};
   const [had = [], has = []] = [running, wanted].map(
@@ -177,7 +177,7 @@ function isByHand(writer: FieldWriter | undefined): boolean {
   return writer !== undefined && /^(kubectl|k9s|lens|headlamp|mozilla)\b/i.test(writer.manager);
 }
 
-/** Whether the key could be set in the config. Excludes labels forbidden to a worker, condition taints, and kubectl's annotations. */
+/** Returns whether the key could be set in the config. Excludes labels forbidden to a worker, condition taints, and kubectl's annotations. */
 function isConfigurableKey({ role }: NodeSpec, kind: KeyKind, key: string): boolean {
   if (kind === 'annotations') return !key.startsWith('kubectl.kubernetes.io/');
   if (kind === 'taints') return !key.startsWith('node.kubernetes.io/');

@@ -11,9 +11,9 @@ export interface NodeMove {
   readonly node: NodeSpec;
   readonly observed: NodeObservation;
   readonly from: string;
-  /** Absent if DHCP will assign the address. */
+  /** This is absent if DHCP will assign the address. */
   readonly to?: string;
-  /** True if the node has the new address, possibly in try mode, and has not rebooted since. */
+  /** This is true if the node has the new address, possibly in try mode, and has not rebooted since. */
   readonly isBegun: boolean;
 }
 
@@ -50,7 +50,7 @@ export function movesOf(cluster: Cluster, observation: Observation): readonly No
   });
 }
 
-/** Whether the cluster file removes this static address, alone or with Ichor's whole link document. */
+/** Returns whether the cluster file removes this static address, alone or with Ichor's whole link document. */
 function removesAddress({ facts }: NodeObservation, address: string): boolean {
   return (valueOf(facts.config)?.differences ?? []).some(
     (one) =>
@@ -64,7 +64,7 @@ function ipsIn(shown: string): readonly string[] {
   return shown.match(/[\da-f.:]+(?=\/)/g) ?? [];
 }
 
-/** The node's addresses without prefix lengths. Undefined if they were not read. */
+/** Returns the node's addresses without prefix lengths. The result is undefined if they were not read. */
 export function addressesOf({ facts }: NodeObservation): readonly string[] | undefined {
   return valueOf(facts.addresses)?.map((address) => address.replace(/\/\d+$/, ''));
 }
@@ -74,8 +74,8 @@ export function handoverOf({ facts }: NodeObservation): ConfigObservation['hando
 }
 
 /**
- * The address that the node gave up during this boot, or gives up with the next. Processes that started earlier may still use it. An address
- * from the platform stays beside the new one, `to`, until the reboot.
+ * Returns the address that the node gave up during this boot, or gives up with the next. Processes that started earlier may still use it.
+ * An address from the platform stays beside the new one, `to`, until the reboot.
  */
 export function formerAddress(observed: NodeObservation, to?: string): string | undefined {
   const handover = handoverOf(observed);
@@ -89,7 +89,10 @@ export function formerAddress(observed: NodeObservation, to?: string): string | 
   return hasNew || !addresses.includes(former.address) ? former.address : undefined;
 }
 
-/** Whether META or cloud-init also gives the node this address. Undefined if neither does, or if Ichor cannot change that source. */
+/**
+ * Returns whether META or cloud-init also gives the node this address. The result is undefined if neither does, or if Ichor cannot change
+ * that source.
+ */
 export function platformAddressSource({ facts }: NodeObservation, address: string): 'META' | 'cloud-init' | undefined {
   if (valueOf(facts.metaNetwork)?.addresses.includes(address) === true) return 'META';
   const machine = valueOf(facts.virtualMachine);
@@ -99,7 +102,7 @@ export function platformAddressSource({ facts }: NodeObservation, address: strin
     : undefined;
 }
 
-/** Another node that has the address at present. */
+/** Returns another node that has the address at present. */
 export function holderOf(address: string, { nodes }: Observation, asking: string): string | undefined {
   return nodes.find((other) => other.node !== asking && addressesOf(other)?.includes(address) === true)?.node;
 }

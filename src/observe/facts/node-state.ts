@@ -10,8 +10,8 @@ export function isConfigured(observed: NodeObservation): boolean {
 }
 
 /**
- * True if all of Talos' own services run and the boot still has not finished: it waits for the service of an extension. Talos reboots such a
- * node after 70 minutes, and accepts an upgrade or a reboot meanwhile.
+ * Returns true if all of Talos' own services run and the boot still has not finished: it waits for the service of an extension. Talos
+ * reboots such a node after 70 minutes, and accepts an upgrade or a reboot meanwhile.
  */
 export function isBootStuck({ facts }: NodeObservation): boolean {
   const stage = valueOf(facts.stage);
@@ -28,7 +28,7 @@ export function isResetting({ facts }: NodeObservation): boolean {
   return valueOf(facts.stage)?.stage === 'resetting';
 }
 
-/** True if the node has left etcd during this boot. */
+/** Returns true if the node has left etcd during this boot. */
 export function hasLeftEtcd(observed: NodeObservation): boolean {
   const etcd = valueOf(observed.facts.etcd);
   return etcd?.kind === 'none' && etcd.hasLeft === true;
@@ -37,12 +37,12 @@ export function hasLeftEtcd(observed: NodeObservation): boolean {
 /** Talos tries to promote a learner for ten minutes, and only in the boot in which it joined. */
 const PROMOTION_ENDS_MS = 11 * 60_000;
 
-/** A learner that will never become a voter. */
+/** Returns true for a learner that will never become a voter. */
 export function isAbandonedLearner(etcd: EtcdObservation, now: number): boolean {
   return etcd.kind === 'member' && etcd.self.learner && now - (etcd.learnerSince ?? now) >= PROMOTION_ENDS_MS;
 }
 
-/** A healthy voter that counts towards quorum, even while etcd has an alarm. */
+/** Returns true for a healthy voter that counts towards quorum, even while etcd has an alarm. */
 export function isVoter(observed: NodeObservation): boolean {
   const etcd = valueOf(observed.facts.etcd);
   return etcd?.kind === 'member' && etcd.healthy && !etcd.self.learner;
@@ -122,8 +122,8 @@ export function readyWait(observed: NodeObservation): string {
 }
 
 /**
- * True for a control plane in maintenance mode whose EPHEMERAL partition may still hold etcd data. Talos shows the partition's contents only
- * once the node has a config again.
+ * Returns true for a control plane in maintenance mode whose EPHEMERAL partition may still hold etcd data. Talos shows the partition's
+ * contents only once the node has a config again.
  */
 export function mayHideEtcd({ reached, facts }: NodeObservation): boolean {
   const hasPartition = valueOf(facts.disks)?.some(({ contents }) => contents.includes('EPHEMERAL')) === true;
@@ -136,7 +136,7 @@ export function hiddenEtcdText(names: readonly string[]): string {
   return `${names.join(', ')} may still have etcd data on EPHEMERAL, which Ichor cannot read in maintenance`;
 }
 
-/** True if the machine is on, although its Talos API does not answer. */
+/** Returns true if the machine is on, although its Talos API does not answer. */
 export function hasOpenPort({ reached }: NodeObservation): boolean {
   return reached.kind === 'unreachable' && reached.ports?.some(({ state }) => state === 'open') === true;
 }

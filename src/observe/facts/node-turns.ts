@@ -1,12 +1,13 @@
-/** The order in which a plan changes nodes. Every rolling step uses it, since two orders in one plan would deadlock. */
+/** Decides the order in which a plan changes nodes. Every rolling step uses it, since two orders in one plan would deadlock. */
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import { isNotReady } from './kubernetes-nodes.ts';
 import { waveOf } from './waves.ts';
 import { nodeIn, valueOf, type NodeObservation, type Observation } from './observation.ts';
 
 /**
- * The canary comes first, then each wave. Within a wave, control planes come before workers, and the VIP holder is the last control plane.
- * Failing workers come before healthy workers, which would have to wait for them anyway, and the change may fix them. Ties keep the file's order.
+ * Returns the nodes in the order in which they are changed. The canary comes first, then each wave. Within a wave, control planes come
+ * before workers, and the VIP holder is the last control plane. Failing workers come before healthy workers, which would have to wait for
+ * them anyway, and the change may fix them. Ties keep the file's order.
  */
 export function nodesInRolloutOrder(cluster: Cluster, observation: Observation): readonly NodeSpec[] {
   const owner = vipOwner(cluster, observation);
@@ -40,8 +41,8 @@ export function rolloutGroupsOf(cluster: Cluster, observation: Observation): (no
 }
 
 /**
- * True if the worker is NotReady, or its kubelet is not running with the current config. The kubelet is checked too, since Kubernetes takes
- * almost a minute to mark the Node NotReady, and the user may apply a fix sooner.
+ * Returns true if the worker is NotReady, or its kubelet is not running with the current config. The kubelet is checked too, since
+ * Kubernetes takes almost a minute to mark the Node NotReady, and the user may apply a fix sooner.
  */
 function isFailingWorker(name: string, observation: Observation): boolean {
   const facts = nodeIn(observation, name)?.facts;
@@ -59,7 +60,7 @@ function isFailingControlPlane(name: string, observation: Observation): boolean 
   );
 }
 
-/** The node that holds the VIP. Changing it last means that the VIP moves only once. */
+/** Returns the node that holds the VIP. Changing it last means that the VIP moves only once. */
 function vipOwner({ network: { vip } }: Cluster, { nodes }: Observation): string | undefined {
   if (vip === undefined) return undefined;
   const hasVip = ({ facts }: NodeObservation): boolean =>

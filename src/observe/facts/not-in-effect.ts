@@ -213,12 +213,12 @@ async function laggingStaticPods(
 
 const WHY_STUCK = 'its settings have changed, and the kubelet replaces no API server before it has reached one';
 
-/** True if the node's API server starts only after a restart of the kubelet. Plans, waits and the doctor all ask here. */
+/** Returns true if the node's API server starts only after a restart of the kubelet. Plans, waits and the doctor all ask here. */
 export function hasStuckKubelet(lagging: readonly LaggingComponent[] | undefined): boolean {
   return lagging?.some(({ needsKubeletRestart }) => needsKubeletRestart === true) === true;
 }
 
-/** The node's components that do not run its current config, plus its API server if `/readyz` fails. */
+/** Returns the node's components that do not run its current config, plus its API server if `/readyz` fails. */
 export function laggingComponents({ facts }: NodeObservation): readonly LaggingComponent[] {
   const laggingList = valueOf(facts.notInEffect) ?? [];
   const server = valueOf(facts.apiServer);

@@ -11,7 +11,10 @@ const COMPONENT_KEYS = {
 
 type Manifest = Pick<StaticPod, 'name' | 'wanted'>;
 
-/** The names of the config's arguments whose values the manifest lacks. Talos merges some lists with its own, so each entry is looked up alone. */
+/**
+ * Returns the names of the config's arguments whose values the manifest lacks. Talos merges some lists with its own, so each entry is
+ * looked up alone.
+ */
 export function unappliedArguments({ name, wanted }: Manifest, config: EffectiveConfig): readonly string[] {
   const [container] = listField(fieldsOf(fieldsOf(wanted.spec)['spec']), 'containers').map(fieldsOf);
   const words = ['command', 'args'].flatMap((field) => listField(container ?? {}, field)).map(String);

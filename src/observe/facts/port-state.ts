@@ -12,10 +12,10 @@ export interface PortProbeResult {
   readonly state: PortState;
 }
 
-/** Why this computer cannot send packets to a machine. */
+/** This says why this computer cannot send packets to a machine. */
 export type Barrier = PortState & ('no-route' | 'barred');
 
-/** A clause without a full stop: `10.0.4.102:50000 gives no answer at all: …`. */
+/** Returns a clause without a full stop: `10.0.4.102:50000 gives no answer at all: …`. */
 export function describePort({ address, port, state }: PortProbeResult): string {
   return `${address.includes(':') ? `[${address}]` : address}:${port} ${PORT_STATE_TEXTS[state]}`;
 }
@@ -25,7 +25,7 @@ export function describeBarrier(barrier: Barrier): string {
   return BARRIERS[barrier];
 }
 
-/** The next step for the user, as a full sentence. */
+/** Returns the next step for the user, as a full sentence. */
 export function portHint(state: PortState, platform?: string): string {
   return mayLackPermission(state, platform) ? `${HINTS[state]} ${LOCAL_NETWORK_HINT}` : HINTS[state];
 }

@@ -12,13 +12,13 @@ export const secureBootFact: FactReaders<'secureBoot'> = {
   },
 };
 
-/** Undefined if the machine does not say. */
+/** Returns undefined if the machine does not say. */
 export async function readSecureBoot(session: TalosNodeSession, options: CallOptions): Promise<boolean | undefined> {
   const state = await readOne(session, securityKind, undefined, options).catch(() => options.signal?.throwIfAborted());
   return state?.isSecureBoot;
 }
 
-/** False if the state was not read, since that must stop nothing. */
+/** Returns false if the state was not read, since that must stop nothing. */
 export function enforcesSecureBoot({ facts }: Pick<NodeObservation, 'facts'>): boolean {
   return facts.secureBoot !== undefined && valueOf(facts.secureBoot) === true;
 }

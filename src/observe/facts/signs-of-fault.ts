@@ -3,7 +3,7 @@ import { etcdAlarms } from './node-state.ts';
 import { laggingComponents } from './not-in-effect.ts';
 import { valueOf, type NodeObservation, type Observation } from './observation.ts';
 
-/** False for a cluster that does not exist yet, and for a node that only does not answer, which a plan reports itself. */
+/** Returns false for a cluster that does not exist yet, and for a node that only does not answer, which a plan reports itself. */
 export function hasSignOfFault(observation: Observation): boolean {
   const { nodes, kubernetes, missingObjects } = observation;
   if (!nodes.some(({ reached }) => reached.kind === 'secure')) return false;
@@ -15,7 +15,7 @@ export function hasSignOfFault(observation: Observation): boolean {
   );
 }
 
-/** True for a configured node on which something does not run as it should, or does not say. */
+/** Returns true for a configured node on which something does not run as it should, or does not say. */
 export function isUnready(seen: NodeObservation): boolean {
   const { stage, services } = seen.facts;
   return (

@@ -1,4 +1,4 @@
-/** The disks of a running node that hold data, and that Talos does not use. */
+/** Finds the disks of a running node that hold data, and that Talos does not use. */
 import { valueOf, type NodeObservation, type ObservedDisk } from './observation.ts';
 
 /** Leaves out network disks, and is empty unless the node has shown which disks its volumes use. */
@@ -26,7 +26,7 @@ export function dataOn({ foreign, contents, devPath }: ObservedDisk): readonly s
 /** A shorter id could be part of a text by chance. */
 const MIN_ID_LENGTH = 8;
 
-/** The one disk whose WWID, UUID or serial number is in these texts. Drivers differ in case and punctuation. */
+/** Returns the one disk whose WWID, UUID or serial number is in these texts. Drivers differ in case and punctuation. */
 export function diskNamedIn(texts: readonly string[], disks: readonly ObservedDisk[]): ObservedDisk | undefined {
   const plain = (text: string): string => text.toLowerCase().replaceAll(/[^\da-z]/g, '');
   const [first, second] = disks.filter(({ wwid = '', uuid = '', serial = '' }) =>

@@ -28,7 +28,7 @@ interface Source extends Pick<FactSource, 'node' | 'options' | 'readMirrorPods'>
   readonly session: Pick<TalosNodeSession, 'listResources' | 'getResource' | 'serviceList'>;
 }
 
-/** Empty on a worker. Kubernetes is asked only about pods that Talos does not report as up to date. */
+/** Reads the static pods, of which a worker has none. Kubernetes is asked only about pods that Talos does not report as up to date. */
 export async function readStaticPods(source: Source): Promise<readonly StaticPod[]> {
   const { node, session, options } = source;
   const manifests = node?.role === 'worker' ? [] : await session.listResources(STATIC_PODS, options);
@@ -46,7 +46,7 @@ export async function readStaticPods(source: Source): Promise<readonly StaticPod
   return pods;
 }
 
-/** Undefined if the pod is Ready with its current manifest. */
+/** Returns undefined if the pod is Ready with its current manifest. */
 export function whyPodLags({ wanted, status }: StaticPod): string | undefined {
   if (status === undefined) return 'its pod does not exist';
   if (status.startedMs !== undefined && status.startedMs + SECOND_MS <= wanted.metadata.updatedMs)

@@ -6,7 +6,7 @@ import { RECORDS } from '../../kubernetes/records.ts';
 
 const record = z.object({ machineId: z.string().optional(), kept: z.record(z.string(), z.string()) });
 
-/** Undefined if the annotation is missing or malformed, or if the machine was installed again, and so has logged in anew. */
+/** Returns undefined if the annotation is missing or malformed, or if the machine was installed again, and so has logged in anew. */
 export function parseKeptFlags({ annotations, machineId }: KubernetesNode): KeptFlags | undefined {
   const written = annotations[RECORDS.tailscaleKept.name];
   if (written === undefined) return undefined;
@@ -19,7 +19,7 @@ export function parseKeptFlags({ annotations, machineId }: KubernetesNode): Kept
   }
 }
 
-/** A merge patch for the Node. Without flags, it removes the record. */
+/** Returns a merge patch for the Node. Without flags, it removes the record. */
 export function keptFlagsPatch(kept: KeptFlags, machineId: string | undefined) {
   const value = Object.keys(kept).length === 0 ? null : JSON.stringify({ machineId, kept });
 

@@ -1,4 +1,4 @@
-/** A machine's volumes: their state in its volume manager, where they are mounted, and partitions of volumes that are not declared. */
+/** Reads a machine's volumes: their state in its volume manager, where they are mounted, and partitions of volumes that are not declared. */
 import { optional } from '../../base/record.ts';
 import { LOCKED_VOLUME } from '../../catalog/locked-volume.ts';
 import type { DeclaredVolume } from '../../images/disks/volume-documents.ts';
@@ -69,8 +69,8 @@ function volumeOf(status: VolumeStatus, table: Table): ObservedVolume {
 }
 
 /**
- * The form in which a user volume holds its data now; undefined if it holds none. Talos keeps the first `type` of a volume that was changed
- * before it became ready, so its place decides.
+ * Returns the form in which a user volume holds its data now; undefined if it holds none. Talos keeps the first `type` of a volume that
+ * was changed before it became ready, so its place decides.
  */
 export function storedType(volume: ObservedVolume): DeclaredVolume['type'] | undefined {
   const { id, phase, type, location, disk } = volume;
@@ -82,14 +82,14 @@ export function storedType(volume: ObservedVolume): DeclaredVolume['type'] | und
   return phase === 'ready' || isLocked(volume) ? 'disk' : undefined;
 }
 
-/** True if Talos has found an encrypted volume and cannot open it. Its data is intact. */
+/** Returns true if Talos has found an encrypted volume and cannot open it. Its data is intact. */
 export function isLocked({ phase, error = '' }: Pick<ObservedVolume, 'phase' | 'error'>): boolean {
   return phase === 'failed' && error.includes(LOCKED_VOLUME.text);
 }
 
 /**
- * Whether the volume is encrypted. Talos reports the encryption provider only after opening the volume, so fall back to the partition's
- * content and the error message.
+ * Returns whether the volume is encrypted. Talos reports the encryption provider only after opening the volume, so fall back to the
+ * partition's content and the error message.
  */
 function readEncryption(
   { phase, encryptionProvider, errorMessage }: VolumeStatus,
@@ -138,7 +138,7 @@ function undeclaredVolume(
   ];
 }
 
-/** The ids of the user volumes that are folders on EPHEMERAL, and so are erased with it. */
+/** Returns the ids of the user volumes that are folders on EPHEMERAL, and so are erased with it. */
 export function directoryVolumes(volumes: readonly ObservedVolume[]): readonly string[] {
   return volumes.filter((one) => one.id.startsWith('u-') && storedType(one) === 'directory').map(({ id }) => id);
 }

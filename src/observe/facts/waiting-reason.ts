@@ -9,7 +9,7 @@ export function waitingReason(condition: `until ${string}` | `for ${string}`): s
   return `${PREFIX}${condition}`;
 }
 
-/** True if `why` was built by `waitingReason`, even if other text and a colon precede it. */
+/** Returns true if `why` was built by `waitingReason`, even if other text and a colon precede it. */
 export function isWaitingReason(why: string): boolean {
   return why.startsWith(PREFIX) || why.includes(`: ${PREFIX}`);
 }

@@ -3,7 +3,7 @@ import type { Cluster, MaintenanceWindow, Wave } from '../../spec/model.ts';
 
 type ClusterWithLimits = Pick<Cluster, 'limits'>;
 
-/** The index of the node's wave. Nodes without a wave come last. */
+/** Returns the index of the node's wave. Nodes without a wave come last. */
 export function waveOf({ limits: { waves = [] } }: ClusterWithLimits, node: string): number {
   const index = waves.findIndex(({ nodes }) => nodes.includes(node));
   return index < 0 ? waves.length : index;

@@ -154,8 +154,8 @@ function withSavedProvenance(
 }
 
 /**
- * True if the setting `place` lies within the difference. Paths are compared only up to the first list, since `path` identifies entries by index
- * and `place` by name.
+ * Returns true if the setting `place` lies within the difference. Paths are compared only up to the first list, since `path` identifies
+ * entries by index and `place` by name.
  */
 function isSettingWithin(place: string, difference: ConfigDifference): boolean {
   const [document = '', ...steps] = splitSettingId(place);
@@ -168,7 +168,7 @@ function settingKey({ document, path }: ConfigDifference): string {
   return `${document} ${path}`;
 }
 
-/** The differences between redacted configs. `place` is not hashed, since it holds no secret here. */
+/** Returns the differences between redacted configs. `place` is not hashed, since it holds no secret here. */
 export async function redactedDifferences(
   running: string,
   wanted: WantedConfig,

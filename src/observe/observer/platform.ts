@@ -175,7 +175,7 @@ interface Comparison {
   readonly foreign: ForeignAddon | undefined;
 }
 
-/** `recipe` is `written`, completed from Git. */
+/** Compares one add-on with the file. `recipe` is `written`, completed from Git. */
 async function compareAddon(
   addon: LiveAddon,
   written: Recipe | undefined,
@@ -208,7 +208,7 @@ function withoutDifferences({
   return { ...identity, ...optional('release', release), proved, unready, size: 0, missing: [], handedOver: [] };
 }
 
-/** The workload's owner. If the workload belongs to an add-on, returns the add-on's owner. */
+/** Returns the workload's owner, or the add-on's owner if the workload belongs to an add-on. */
 function ownerAmong(addons: readonly LiveAddon[], workload: LiveObject): Owner {
   const addon = addons.find((candidate) => isOwnObject(candidate, workload));
   return addon === undefined ? ownerOf(workload) : (addon.otherOwner ?? { kind: 'ichor', addon: addon.name });

@@ -87,7 +87,7 @@ function fatal(problem: ValuesProblem | false): ValuesProblem | false {
   return problem && { ...problem, certain: 'always' };
 }
 
-/** True if the values give the agents an address of the API that needs neither KubePrism nor a Service. */
+/** Returns true if the values give the agents an address of the API that needs neither KubePrism nor a Service. */
 export function namesApiAddress(values: Fields): boolean {
   const urls = valueAtDottedPath(values, 'k8s.apiServerURLs');
 

@@ -17,7 +17,7 @@ export const gitOpsClusterRule: ConfigRule = { name: 'the GitOps tool can work i
 /** The GitOps tool that the cluster file asks for. */
 interface Tool {
   readonly title: 'Flux' | 'Argo CD';
-  /** True if the tool is installed from its published manifests, whose content this rule knows. */
+  /** This is true if the tool is installed from its published manifests, whose content this rule knows. */
   readonly isPublished: boolean;
   /** Without a repository nothing is synced, so the install succeeds in spite of most problems. */
   readonly syncs: boolean;
@@ -140,7 +140,7 @@ function lacksDns({ coreDns, manifests }: EffectiveKubernetes, dns: ClusterDns):
   return !dns.isOfTalos && !(coreDns && !isOfService) && !manifests.some(serves);
 }
 
-/** True if something that is installed before GitOps could contain a DNS server. */
+/** Returns true if something that is installed before GitOps could contain a DNS server. */
 function mayBringDns({ network: { cni } }: ConfiguredCluster, kubernetes: EffectiveKubernetes): boolean {
   const product = cni.kind === 'none' ? cni.install?.product : undefined;
   if (kubernetes.cni.kind === 'custom' || product === 'manifests' || product === 'chart') return true;

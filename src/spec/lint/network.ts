@@ -109,7 +109,7 @@ function getsAddress({ dhcp, addresses }: EffectiveLink): boolean {
   return dhcp || addresses.length > 0;
 }
 
-/** True if a kernel argument or the network config in META gives the node an address. */
+/** Returns true if a kernel argument or the network config in META gives the node an address. */
 function hasBootAddress(cluster: ConfiguredCluster, node: NodeSpec): boolean {
   return (
     kernelArgumentsOf(cluster, node).some((argument) => argument.startsWith('ip=')) ||
@@ -117,7 +117,10 @@ function hasBootAddress(cluster: ConfiguredCluster, node: NodeSpec): boolean {
   );
 }
 
-/** True for a card that has a VIP or an MTU, but no address. A card needs none if one of its VLANs has one, or if it is a port without a VIP. */
+/**
+ * Returns true for a card that has a VIP or an MTU, but no address. A card needs none if one of its VLANs has one, or if it is a port
+ * without a VIP.
+ */
 function isBare(link: EffectiveLink, config: EffectiveConfig): boolean {
   if (link.isVirtual || getsAddress(link)) return false;
 
@@ -170,7 +173,7 @@ function describeBareLink(node: NodeSpec, { selector, vips, mtu }: EffectiveLink
   return `${describeLink(selector)} of \`${node.name}\` has ${settings.join(' and ')}`;
 }
 
-/** True if a bond or a bridge takes the link. */
+/** Returns true if a bond or a bridge takes the link. */
 function isPort({ selector, names }: EffectiveLink, { links, documents }: EffectiveConfig): boolean {
   const groups = (documents?.() ?? []).filter(({ kind }) => kind === 'BondConfig' || kind === 'BridgeConfig');
   const ports = [

@@ -1,17 +1,17 @@
 /** What outlives an edit of the machine config: a restart that completes it, or something that the node keeps until its next boot. */
 import type { Memory } from '../settings/row.ts';
 
-/** A change of one remembered value. */
+/** A transition is the change of one value that a node keeps after the config has changed. */
 export interface Transition {
   readonly memory: Memory;
-  /** Unique within the memory: `proc.sys.vm.nr_hugepages`, `eth0`. */
+  /** This is unique within the memory: `proc.sys.vm.nr_hugepages`, `eth0`. */
   readonly key: string;
   /** A keyed digest of the value. It is absent if the config does not set the value, and empty if the value is. */
   readonly from?: string;
   readonly to?: string;
   /** The values themselves, where a consequence depends on them and they may be shown. */
   readonly shown?: { readonly from?: string; readonly to?: string };
-  /** The text of a kernel value before Talos first wrote it. Read only if the setting goes. */
+  /** The text of a kernel value before Talos first wrote it. It is read only if the setting goes. */
   readonly original?: string;
   /** The kernel has not loaded the module, or has it built in. */
   readonly isUnloaded?: true;
@@ -24,7 +24,7 @@ export type Consequence =
   | { readonly kind: 'restart-kubelet' | 'restart-dns'; readonly text: string }
   /** `text` is a clause that "until a reboot" can follow. `instead` is a sentence that says how to end it sooner. */
   | { readonly kind: 'stays'; readonly text: string; readonly instead?: string }
-  /** A reboot does not end it either, so only the plan says it. */
+  /** The value survives a reboot, so it is reported once in the plan and is not recorded on the Node. */
   | { readonly kind: 'needs-registration'; readonly text: string; readonly instead: string };
 
 export type Aftereffect = Consequence & Pick<Transition, 'memory' | 'key' | 'from' | 'to'>;

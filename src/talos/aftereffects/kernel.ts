@@ -6,14 +6,17 @@ import type { Consequence, Transition } from './aftereffect.ts';
 
 /** The kubelet counts huge pages only when it starts. */
 const HUGE_PAGES = /[./]nr_hugepages(_mempolicy)?$/;
-/** The kernel gives these to links that come later. An IPv4 default also reaches an existing link, but only until that has an address. */
+/**
+ * The kernel gives these defaults to links that are created later. An IPv4 default also reaches an existing link, but only until that has
+ * an address.
+ */
 const FOR_NEW_LINKS = /^net\.(core\.default_qdisc$|ipv[46]\.conf\.default\.(?!forwarding|disable_ipv6))/;
-/** The kernel reports 0 for these while the ratio counts, and refuses 0 as a value. */
+/** The kernel reports 0 for these parameters while the matching ratio is in effect, and refuses 0 as a value. */
 const RATIOS: Readonly<Record<string, string>> = {
   'vm.dirty_bytes': 'vm.dirty_ratio',
   'vm.dirty_background_bytes': 'vm.dirty_background_ratio',
 };
-/** The values from which only a boot leads back. */
+/** Once a parameter has one of these values, only a reboot can change it again. */
 const FINAL_VALUES: Readonly<Record<string, string>> = {
   'kernel.kexec_load_disabled': '1',
   'kernel.modules_disabled': '1',

@@ -185,7 +185,7 @@ const BEHAVIOURS: Readonly<Record<Memory, Behaviour>> = {
 
 export const MEMORIES: readonly Memory[] = Object.keys(BEHAVIOURS).filter((name): name is Memory => name in BEHAVIOURS);
 
-/** The remembered values that differ between two configs. */
+/** Returns the remembered values that differ between two configs. */
 export function transitionsOf(
   memory: Memory,
   [before, after]: readonly [ReadConfig, ReadConfig],
@@ -217,7 +217,7 @@ export function transitionsOf(
   });
 }
 
-/** Undefined if there is no value, or if the memory's consequences need none. */
+/** Returns undefined if there is no value, or if the memory's consequences need none. */
 export function shownMemoryValue(memory: Memory, key: string, value: string | undefined): Shown | undefined {
   const place = BEHAVIOURS[memory].placeOf?.(key);
 
@@ -238,7 +238,7 @@ export function aftereffectsOf(transition: Transition, earlier: readonly Afteref
   return consequences.map((consequence) => ({ ...consequence, ...digests }));
 }
 
-/** Each as `ADDRESS NAME`. */
+/** Returns each host entry as `ADDRESS NAME`. */
 function hostEntriesOf({ legacy, all }: ReadConfig): readonly string[] {
   const entries = (address: string | undefined, names: readonly string[]): readonly string[] =>
     names.map((name) => `${address} ${name}`);

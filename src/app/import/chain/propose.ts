@@ -21,7 +21,7 @@ import { keySecretsOf } from '../../../addons/git/flux-keys.ts';
 
 export interface ChainInput {
   readonly name: string;
-  /** Of a control plane's machine config. */
+  /** These settings come from a control plane's machine config. */
   readonly kubernetes: EffectiveKubernetes | undefined;
   readonly addons?: RunningAddons | undefined;
   readonly readClone?: (() => Promise<Clone | undefined>) | undefined;
@@ -145,7 +145,7 @@ function withChain(
   };
 }
 
-/** The first helmfile at which `ichor check` finds an error, by its path in the repository. */
+/** Returns the first helmfile at which `ichor check` finds an error, by its path in the repository. */
 function refusedHelmfile({ cluster, findings }: CheckedFile, clone: Clone | undefined): Refusal | undefined {
   if (cluster === undefined || clone === undefined) return undefined;
   const refusals = findings.flatMap(({ rule, where, message }) => {
@@ -219,12 +219,12 @@ function installedTool({ roles }: Links): string | undefined {
   return roles.find((role) => role === 'flux' || role === 'argocd');
 }
 
-/** The repository that the chart flux-instance syncs. */
+/** Returns the repository that the chart flux-instance syncs. */
 function fluxInstanceSync({ charts }: Links): Fields | undefined {
   return charts.map(({ source }) => mapAt(source.values, 'instance', 'sync')).find((sync) => 'url' in sync);
 }
 
-/** True if the clone alone starts the sync: it has the repository's address, and its login. */
+/** Returns true if the clone alone starts the sync: it has the repository's address, and its login. */
 function isSelfContained(chain: Chain): boolean {
   const { links } = chain;
   return (
@@ -237,7 +237,7 @@ function missingPullSecret({ links, secrets }: Chain): string | undefined {
   return secrets.some(({ name }) => name === pullSecret) ? undefined : pullSecret;
 }
 
-/** True for a note about keys that the chain has replaced. */
+/** Returns true for a note about keys that the chain has replaced. */
 function isOutdated({ place, what }: ImportNote, chain: Chain): boolean {
   if (place === 'network.cni') return chain.links.roles.includes('cni');
   return place === 'gitops' && (isSelfContained(chain) || (what === 'Flux' && installedTool(chain.links) === 'flux'));

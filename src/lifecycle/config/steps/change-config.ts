@@ -165,7 +165,7 @@ export function planConfigChanges(draft: Draft): void {
 
 interface ClusterState {
   readonly isReady: boolean;
-  /** True if the run leaves out a node that is dead. */
+  /** This is true if the run leaves out a node that is dead. */
   readonly hasDeadNode: boolean;
   readonly endpoint: ReturnType<typeof missingEndpoint>;
 }
@@ -303,7 +303,10 @@ function isCompletedBy(kind: Restart, observed: NodeObservation, differences: re
   return aftereffectsAt(observed, places).some((one) => one.kind === kind);
 }
 
-/** True if the step observes the change's whole effect. The kernel reports the values that Talos has set, and not those that it has taken back. */
+/**
+ * Returns true if the step observes the change's whole effect. The kernel reports the values that Talos has set, and not those that it has
+ * taken back.
+ */
 function isConfirmed(node: PendingChange['node'], observed: NodeObservation, difference: ConfigDifference): boolean {
   if (aftereffectsAt(observed, [difference.place]).length > 0) return false;
   // Tailscale restarts, and keeps some of its settings all the same.
@@ -323,7 +326,7 @@ function shownChange(difference: ConfigDifference): string {
   return `${changeText(difference)}${isInstallerSetting(difference) ? ' (stored for its next upgrade)' : ''}`;
 }
 
-/** The differences that need neither a reboot nor a network change. Changes to Talos' manifests are included only with consent. */
+/** Returns the differences that need neither a reboot nor a network change. Changes to Talos' manifests are included only with consent. */
 function changesWithoutReboot(
   observed: NodeObservation,
   takesManifests: (one: ConfigDifference) => boolean,
@@ -342,7 +345,7 @@ function appliesWithoutReboot(difference: ConfigDifference): boolean {
   return effect?.kind === 'live' || effect?.kind === 'restart' || isInstallerSetting(difference);
 }
 
-/** True if the change only adds kernel arguments that the running image already has. It is deferred until the next upgrade. */
+/** Returns true if the change only adds kernel arguments that the running image already has. It is deferred until the next upgrade. */
 export function addsOnlyExistingKernelArgs(
   { input }: Draft,
   observed: NodeObservation,
@@ -356,7 +359,7 @@ export function addsOnlyExistingKernelArgs(
   return hasAll && nodeImageDrift(observed, wanted).kind === 'same';
 }
 
-/** The services that the changes restart. Static pods count only on control planes. */
+/** Returns the services that the changes restart. Static pods count only on control planes. */
 function servicesRestartedBy(
   differences: readonly ConfigDifference[],
   { role }: NodeSpec,
@@ -438,10 +441,10 @@ function evidenceOf(step: ChangeStep, { facts }: NodeObservation): string {
   ].join('; ');
 }
 
-/** How long Talos' controllers may take to begin restarting the affected services. */
+/** This says how long Talos' controllers may take to begin restarting the affected services. */
 const CONTROLLER_DELAY_MS = 2_000;
 
-/** The lagging settings that the step has sent. A step that found its changes already stored cannot rule any out. */
+/** Returns the lagging settings that the step has sent. A step that found its changes already stored cannot rule any out. */
 function laggingSettingsOf(
   step: ChangeStep,
   lagging: readonly LaggingComponent[],

@@ -1,4 +1,4 @@
-/** A consent: a person accepts one loss. It is given as `--confirm ACTION:SUBJECT`, or as the answer to a question. */
+/** Defines consents. With each one a person accepts one loss, by `--confirm ACTION:SUBJECT` or by answering a question. */
 import { shellWord } from '../../../base/shell-word.ts';
 import { groupBy } from '../../../base/node-names.ts';
 import { summarizeContents } from '../../../images/disks/foreign.ts';
@@ -61,7 +61,7 @@ export function consentToken({ action, subject }: Pick<Consent, 'action' | 'subj
   return `${action}:${subject}`;
 }
 
-/** The fewest `--confirm` values that grant all these consents. */
+/** Returns the fewest `--confirm` values that grant all these consents. */
 export function consentTokens(consents: readonly Consent[]): readonly ConsentToken[] {
   return [...new Set(consents.map((consent) => consent.coveredBy ?? consentToken(consent)))];
 }
@@ -86,34 +86,34 @@ export function skippedGates(confirmed: Confirmed): (gate: string) => boolean {
   return (gate) => confirmed.has(SKIP_GATES) || confirmed.has(`skip:gate/${gate}`);
 }
 
-/** The consent to destroy the cluster. It is the only one that lets a teardown give up etcd's quorum. */
+/** Returns the consent to destroy the cluster. It is the only one that lets a teardown give up etcd's quorum. */
 export function destroyConsent(cluster: string): Consent {
   const loss = `the cluster ${cluster} is destroyed: etcd loses its quorum and its data, and all pods stop without a drain`;
   return { action: 'destroy', subject: cluster, loss, need: 'required' };
 }
 
-/** The `--confirm` value that allows destroying the cluster and erasing the plan's system disks, but no data disks. */
+/** Returns the `--confirm` value that allows destroying the cluster and erasing the plan's system disks, but no data disks. */
 export function systemDisksToken(cluster: string): ConsentToken {
   return `destroy:${cluster}/system-disks`;
 }
 
-/** The `--confirm` value that prepares the cluster for a network at another place, and powers it off. */
+/** Returns the `--confirm` value that prepares the cluster for a network at another place, and powers it off. */
 export function offlineMoveToken(cluster: string): ConsentToken {
   return `move:${cluster}/offline`;
 }
 
-/** The fields of a consent to a node's loss of this data. */
+/** Returns the fields of the consent with which a user accepts that the node loses this data. */
 export function dataLoss(node: string, erases: string): Pick<Consent, 'node' | 'loss' | 'erases'> {
   return { node, loss: `${node} would lose ${erases}`, erases };
 }
 
-/** The data that the consent gives up. Plans from Ichor 0.3 and earlier have it only in their sentence. */
+/** Returns the data that the consent gives up. Plans from Ichor 0.3 and earlier have it only in their sentence. */
 export function erasedBy({ erases, node, loss }: Consent): string | undefined {
   const olderPrefix = `${node} would lose `;
   return erases ?? (loss.startsWith(olderPrefix) ? loss.slice(olderPrefix.length) : undefined);
 }
 
-/** The consents' losses, for display. Nodes that lose the same data share a sentence. */
+/** Returns the consents' losses, for display. Nodes that lose the same data share a sentence. */
 export function lossSentences(consents: readonly Consent[]): readonly string[] {
   return [...groupBy(consents, (one) => erasedBy(one) ?? one.loss)].flatMap(([data, alike]) => {
     const isPlain = alike.every(({ node = '', loss }) => loss === dataLoss(node, data).loss);

@@ -1,6 +1,6 @@
 /**
- * Legacy `--confirm` values without an action. Never change or extend these tables: a short form must not allow something that its user could
- * not have known about.
+ * Resolves legacy `--confirm` values without an action. Never change or extend these tables: a short form must not allow something that
+ * its user could not have known about.
  */
 import { ERASE_KEPT, SKIP_GATES, SKIP_WINDOW, SYNC_MANIFESTS, type ConsentToken } from './consent.ts';
 
@@ -23,7 +23,7 @@ const PREFIXES = new Map<string, (rest: string) => ConsentToken>([
   ['budget', (place) => `suspend:budget/${place}`],
 ]);
 
-/** Every consent that a short form may stand for. A node name from the file always refers to that node. */
+/** Returns every consent that a short form may stand for. A node name from the file always refers to that node. */
 export function meaningsOf(token: string, nodes: ReadonlySet<string>): readonly ConsentToken[] {
   const [head = '', ...parts] = token.split('/');
   const rest = parts.join('/');

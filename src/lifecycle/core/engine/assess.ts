@@ -35,7 +35,7 @@ export interface AssessDeps {
   /** Reads each node's kernel log, for file systems that were shut down. */
   readonly checksFileSystems?: boolean;
   read(): Promise<Planned>;
-  /** Absent if the cluster must already be as the file says. */
+  /** This is absent if the cluster must already be as the file says. */
   findPending?(seen: Planned): Promise<PendingEdits>;
   verify(patienceMs: number, pending?: PendingEdits): Promise<VerifyResult>;
   findRun(seen: Planned & Pick<Assessment, 'conditions'>): Promise<ActiveRun | undefined>;
@@ -43,11 +43,11 @@ export interface AssessDeps {
 }
 
 export interface AssessTimeouts {
-  /** How long to wait for the health checks. */
+  /** This says how long to wait for the health checks. */
   readonly checksMs: number;
-  /** How long to keep reassessing while `isOpen` returns true. */
+  /** This says how long to keep reassessing while `isOpen` returns true. */
   readonly causesMs: number;
-  /** True while the result may still change by itself. */
+  /** This is true while the result may still change by itself. */
   isOpen(result: Assessment): boolean;
 }
 

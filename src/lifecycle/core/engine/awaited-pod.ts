@@ -25,7 +25,7 @@ export class AwaitedPod {
     this.#tools = tools;
   }
 
-  /** Undefined unless the wait is for a workload, named as by `objectText`. A failed query never fails the step. */
+  /** Returns undefined unless the wait is for a workload, named as by `objectText`. A failed query never fails the step. */
   async note(waitingFor: string, seen: Observation | undefined, signal: AbortSignal): Promise<string | undefined> {
     const [workload, kind = '', namespace = '', name = ''] =
       /(?:^|health \w+: )(DaemonSet|Deployment|StatefulSet) ([\w.-]+)\/([\w.-]+)/.exec(waitingFor) ?? [];

@@ -31,9 +31,9 @@ import type { Engine, StepOutcome } from './engine.ts';
 import { traitsOf } from '../step/step-kind.ts';
 import { causeText } from '../../../health/run-causes.ts';
 
-/** Something that worked before a step, and does not after it. */
+/** A break is something that worked before a step and fails after it. */
 export interface Break {
-  /** Absent if the step's action has seen the break. */
+  /** This is absent if the step's action has seen the break. */
   readonly component?: string;
   /** Omits the node's name. */
   readonly message: string;
@@ -44,9 +44,9 @@ export interface Break {
 export const READING_PAUSE_MS = 5_000;
 export const WAITING_IS_USELESS = 'Waiting does not help. ';
 const FATAL_CRASHES = 3;
-/** A service may crash for a moment after a boot, for want of something that no fact shows. */
+/** After a boot, a service may crash for this long while it waits for something that Ichor cannot observe. */
 const BOOT_CRASH_SPAN_MS = 45_000;
-/** Ichor does not know what the service of an extension needs. */
+/** An extension's service may crash for this long, since Ichor does not know what it depends on. */
 const EXTENSION_CRASH_SPAN_MS = 60_000;
 /** A crash loop is over once the component has not crashed for this long. The kubelet's first pauses between two starts are shorter. */
 const QUIET_MS = 60_000;
@@ -54,7 +54,7 @@ const QUIET_MS = 60_000;
 const REFUSED_MS = 60_000;
 /** A component without crashes counts as broken only after this long, and only once its step has failed. */
 const DOWN_MS = 5 * 60_000;
-/** An upgrade's images may take any time on a slow line. */
+/** This matches a component that is still pulling its image, which may take any time on a slow connection. */
 const PULLING = /Preparing|ContainerCreating/;
 const EVIDENCE_LINES = 8;
 
@@ -66,7 +66,7 @@ interface Followed {
   /** The result of `markOfNeeds` at the last reading. */
   needs: string | undefined;
   crashes: readonly CountedCrash[];
-  /** Set while the component is down, although all that it needs is up. */
+  /** This is set while the component is down although all its dependencies are up. */
   down?: { readonly since: number; readonly why: string } | undefined;
   problem?: NodeProblem | undefined;
 }
@@ -77,17 +77,17 @@ export class BreakWatch {
   readonly #deps: Deps;
   readonly #step: Step;
   readonly #node: string;
-  /** The restarted components that were sound before the step's call. */
+  /** These restarted components were healthy before the step's call, so they are watched. */
   #followed = new Map<string, Followed>();
   #soundBefore: Texts = [];
   #knownIds = new Set<string>();
   #before: Observation | undefined;
   #hasCalled = false;
   #readAt = -Infinity;
-  /** Absent while the node does not answer, or has not rebooted yet. */
+  /** This is absent while the node does not answer, or has not rebooted yet. */
   #latest: NodeObservation | undefined;
   #bootWaits: Texts = [];
-  /** Since when the boot has waited for nothing but an extension. */
+  /** This is the time since which the boot has waited only for an extension. */
   #stuckSince: number | undefined;
   #certain: Break | undefined;
 
@@ -97,7 +97,7 @@ export class BreakWatch {
     this.#node = step.node ?? '';
   }
 
-  /** The components that the step can have broken. */
+  /** Returns the components that the step can have broken. */
   get followed(): Texts {
     return [...this.#followed.keys()];
   }
@@ -107,7 +107,7 @@ export class BreakWatch {
     return this.#soundBefore;
   }
 
-  /** True while a component may yet turn out to be broken. One that has ended once and is up again has only been replaced. */
+  /** Returns true while a component may yet turn out to be broken. One that has ended once and is up again has only been replaced. */
   get isUndecided(): boolean {
     const isSuspect = (followed: Followed): boolean =>
       this.#hasCrashedLately(followed) && (followed.down !== undefined || followed.crashes.length > 1);
@@ -150,7 +150,7 @@ export class BreakWatch {
     return this.#certain;
   }
 
-  /** Undefined unless the step has failed, and its node answers and shows a break. Never rejects. */
+  /** This is undefined unless the step has failed, and its node answers and shows a break. Never rejects. */
   async explainOutcome(
     outcome: StepOutcome,
     seen: Observation | undefined,
@@ -170,7 +170,7 @@ export class BreakWatch {
     );
   }
 
-  /** The last lines that the component has logged. */
+  /** Returns the last lines that the component has logged. */
   async readEvidence({ component }: Break, signal: AbortSignal): Promise<Texts> {
     if (component === undefined) return [];
 
@@ -301,7 +301,7 @@ export class BreakWatch {
     this.#stuckSince = isBootStuck(node) ? (this.#stuckSince ?? now) : undefined;
   }
 
-  /** The step's own observation of its node, completed by the facts that the step does not read. */
+  /** Returns the step's own observation of its node, completed by the facts that the step does not read. */
   async #withComponentFacts(seen: Observation | undefined, signal: AbortSignal): Promise<NodeObservation | undefined> {
     const own = seen && nodeIn(seen, this.#node);
     if (own !== undefined && own.reached.kind !== 'secure') return undefined;
@@ -321,7 +321,7 @@ export class BreakWatch {
     return node && openProblemSource(withReadCache(node.session), node.options);
   }
 
-  /** A reading that fails proves nothing, and fails no step. */
+  /** Runs a read and ignores its failure. A reading that fails proves nothing, and fails no step. */
   async #tryTo(signal: AbortSignal, read: () => Promise<void>): Promise<void> {
     await read().catch(() => signal.throwIfAborted());
   }
@@ -339,12 +339,15 @@ function hasComponentFacts({ facts }: NodeObservation): boolean {
   );
 }
 
-/** A controller that loses its API server ends on purpose, which a busy cluster may cause again and again. */
+/**
+ * Decides whether the crashes are a crash loop. A controller that loses its API server ends on purpose, which a busy cluster may cause
+ * again and again.
+ */
 function isCrashLoop(problem: NodeProblem | undefined): problem is NodeProblem {
   return problem?.kind === 'crash' && problem.isHandover !== true;
 }
 
-/** The doctor's cause of the same crash loop knows more, such as the setting and its line in the file. */
+/** Builds the error for a break. It prefers the doctor's diagnosis of the same crash loop, which may name the setting and its line in the file. */
 export async function breakError(
   { readCauses }: Pick<Engine, 'readCauses'>,
   { node = '' }: Step,

@@ -49,7 +49,7 @@ export class BudgetHolds {
     });
   }
 
-  /** True if a budget is suspended for this node. */
+  /** Returns true if a budget is suspended for this node. */
   holds(node: string): boolean {
     return this.#nodes.has(node);
   }

@@ -11,9 +11,9 @@ import type { Break, BreakWatch } from './break-watch.ts';
 export interface Change {
   readonly step: Step;
   readonly watch: BreakWatch;
-  /** The node's config before the step. Absent if the file asks for no way back, or the step has none. */
+  /** This is the node's config before the step. It is absent if the file does not ask for reverts, or the step cannot be reverted. */
   readonly former: string | undefined;
-  /** The config that the step has left, if it could be read. */
+  /** This is the node's config after the step, if it could be read. */
   left?: string | undefined;
   broke?: Break | undefined;
 }
@@ -30,12 +30,12 @@ export class ChangeLog {
     this.#windDown = windDown;
   }
 
-  /** The steps whose calls have reached their nodes, or may have, in the order of those calls. */
+  /** Returns the steps whose calls have reached their nodes, or may have, in the order of those calls. */
   get changes(): readonly Change[] {
     return [...this.#changes.values()];
   }
 
-  /** The changes that have a way back. */
+  /** Returns the changes that can be reverted. */
   get revertible(): readonly Change[] {
     return this.changes.filter(({ former }) => former !== undefined);
   }
@@ -58,7 +58,7 @@ export class ChangeLog {
     );
   }
 
-  /** Call it before each try of the step's action. False if the step has to wait, since it would have no way back. */
+  /** Call it before each try of the step's action. The result is false if the step has to wait, since it would have no way back. */
   async keepFormerConfig(step: Step, signal: AbortSignal): Promise<boolean> {
     const isNeeded = revertsOnFailure(this.#tools.cluster) && ['config', 'version'].includes(wayBackOf(step).kind);
     if (!isNeeded || this.#formerConfigs.has(step)) return true;
@@ -76,7 +76,7 @@ export class ChangeLog {
     if (change.former !== undefined && !rebootsNode(step)) change.left = await this.#readConfig(step, signal);
   }
 
-  /** A node that reboots runs its new config only by now. */
+  /** Records the end of a step. A node that reboots runs its new config only from this moment on. */
   async noteEnd(step: Step, broke: Break | undefined, signal: AbortSignal): Promise<void> {
     const change = this.#changes.get(step);
     if (change === undefined) return;
@@ -85,7 +85,7 @@ export class ChangeLog {
     if (change.former !== undefined) change.left ??= await this.#readConfig(step, signal);
   }
 
-  /** A config on trial goes by itself, so the stored one counts then. */
+  /** Reads the node's config. In try mode it reads the stored one, since Talos reverts the active one by itself. */
   async #readConfig({ node = '' }: Step, signal: AbortSignal): Promise<string | undefined> {
     try {
       const open = await openNode(node, { reach: this.#tools.reach, signal });

@@ -4,7 +4,7 @@
  */
 import { monotonic, type Clock } from '../../../base/system.ts';
 
-/** How long workers wait after all control planes have begun. */
+/** This says how long workers wait after all control planes have begun. */
 const LEAD_MS = 1_000;
 /** When a control plane cannot begin, the workers wait no longer than this. */
 const MAX_WAIT_MS = 5_000;

@@ -7,7 +7,7 @@ import { monotonic, type Clock } from '../../../base/system.ts';
 import type { FinalState, RunCauses } from '../../../health/run-causes.ts';
 
 export interface Diagnosis extends RunCauses {
-  /** When its reading began, by the monotonic clock. */
+  /** This is the monotonic time at which the diagnosis began to read the cluster. */
   readonly startedAt: number;
 }
 
@@ -43,12 +43,12 @@ export class Diagnoses {
     });
   }
 
-  /** The recent diagnoses that began at that time or later, newest first. */
+  /** Returns the recent diagnoses that began at that time or later, newest first. */
   since(time: number): readonly Diagnosis[] {
     return this.#recent.filter(({ startedAt }) => startedAt >= time);
   }
 
-  /** The final states of the newest diagnosis that another one since that time has too. */
+  /** Returns the final states that the newest diagnosis shares with another one since that time. */
   seenTwice(time: number): readonly FinalState[] {
     const [newest, ...earlier] = this.since(time);
     const keyOf = ({ node, component, cause }: FinalState): string => `${node} ${component} ${cause.rule}`;

@@ -25,7 +25,7 @@ export class DisruptionLog {
     if (step.node !== undefined) this.#activeDisruptions.set(step.node, step);
   }
 
-  /** The id of a failed disruptive step. No other node is disrupted after it. */
+  /** Returns the id of a failed disruptive step. No other node is disrupted after it. */
   get failed(): string | undefined {
     return this.#failedStepId;
   }

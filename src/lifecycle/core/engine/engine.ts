@@ -37,9 +37,9 @@ export interface Engine {
   /** Lengthens a step's pause between polls, given how long nothing has changed. A node's event still ends the pause. Real runs have none. */
   readonly minPauseMs?: ((quietMs: number) => number) | undefined;
   readonly kindOf?: (step: Step) => StepDefinition;
-  /** True if the step still fits its maintenance window. Absent if no window applies. */
+  /** This is true if the step still fits its maintenance window. It is absent if no window applies. */
   readonly isInTime?: (step: Step, observation: Observation) => boolean;
-  /** The Lease that locks out other runs. Absent if no other program can change the cluster. */
+  /** The Lease that locks out other runs. It is absent if no other program can change the cluster. */
   readonly lease?: RunLease | undefined;
   /** Diagnoses the cluster as `status` does. `known` is a fresh observation with its plan. */
   readonly readCauses?: (signal: AbortSignal, known?: Planned) => Promise<RunCauses>;
@@ -47,7 +47,7 @@ export interface Engine {
   readonly deadlineHint?: string;
   /** Gets what the steps change, so that it can be taken back. */
   readonly changes?: ChangeLog | undefined;
-  /** Called when a step's request was accepted or may have arrived. */
+  /** This is called when a step's request was accepted or may have arrived. */
   readonly onCalled?: (step: Step) => void;
 }
 
@@ -112,7 +112,7 @@ interface SharedRunState extends RoundState {
   readonly prefetching: ReadonlySet<Step>;
 }
 
-/** The control planes' steps that have an action and no dependencies. */
+/** Returns the control planes' steps that have an action and no dependencies. */
 function firstOfControlPlanes(engine: Engine, steps: readonly Step[]): readonly string[] {
   return steps
     .filter((step) => step.waitsFor.length === 0 && (engine.kindOf ?? kindOf)(step).action !== undefined)

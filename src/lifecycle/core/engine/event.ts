@@ -1,4 +1,4 @@
-/** The one stream of events of a run. The terminal, `--output json`, the journal and the web view all render these and nothing else. */
+/** Defines the one stream of events of a run. The terminal, `--output json`, the journal and the web view all render these and nothing else. */
 import type { Application } from '../../../kubernetes/addons/applications.ts';
 import type { IchorErrorCode } from '../../../base/errors.ts';
 import type { Condition } from '../../../health/condition.ts';
@@ -13,10 +13,10 @@ interface EventHead {
   readonly runId: string;
   /** Counts from 1 without gaps in a run. */
   readonly seq: number;
-  /** Milliseconds since the epoch, by the run's clock. */
+  /** The time is in milliseconds since the epoch, by the run's clock. */
   readonly time: number;
   readonly node?: string;
-  /** Id of the step. */
+  /** This is the id of the step. */
   readonly step?: string;
 }
 
@@ -28,8 +28,8 @@ export type EventBody =
   | { readonly kind: 'plan'; readonly plan: Plan; readonly title?: string }
   | { readonly kind: 'step-started'; readonly description: string; readonly expectedMs: number }
   /**
-   * Sent when the wait reason changes, and again every ten seconds. `since` is the epoch time at which the wait began, excluding time in a
-   * queue.
+   * This is sent when the wait reason changes, and again every ten seconds. `since` is the epoch time at which the wait began, excluding
+   * time in a queue.
    */
   | {
       readonly kind: 'step-waiting';
@@ -55,7 +55,7 @@ export type EventBody =
   | { readonly kind: 'step-skipped'; readonly evidence: string }
   /** The step cannot succeed under this plan. The run replans when the other steps have ended. */
   | { readonly kind: 'step-replanned'; readonly why: string }
-  /** Not run, because a step that it waits for failed or the run was stopped. */
+  /** The step was not run, because a step that it waits for failed or the run was stopped. */
   | { readonly kind: 'step-blocked'; readonly by: string }
   | { readonly kind: 'step-failed'; readonly code: IchorErrorCode; readonly message: string; readonly hint?: string }
   | { readonly kind: 'condition'; readonly condition: Condition }
@@ -79,7 +79,7 @@ export interface NodeDrill {
   readonly endpointSilentMs?: number;
   /** The longest time for which the Node was observed as NotReady. */
   readonly notReadyMs: number;
-  /** The longest gap in observing the Node and pods because no API server answered. Absent if there was no gap. */
+  /** The longest gap in observing the Node and pods because no API server answered. It is absent if there was no gap. */
   readonly unwatchedMs?: number;
   /** The pod that was Pending longest, among pods that were not Pending before and could run on another node. */
   readonly longestPending?: { readonly pod: string; readonly ms: number };

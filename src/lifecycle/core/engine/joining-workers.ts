@@ -28,7 +28,7 @@ export class JoiningWorkers {
     return [...this.#joining];
   }
 
-  /** The id of the step at which a replacement worker failed to join. No node is disrupted after that. */
+  /** Returns the id of the step at which a replacement worker failed to join. No node is disrupted after that. */
   get failed(): string | undefined {
     return this.#failedStepId;
   }

@@ -27,7 +27,7 @@ export class NodeCommands {
     this.#deps = deps;
   }
 
-  /** All `before` commands have run. */
+  /** Returns true once all `before` commands have run. */
   get haveBegun(): boolean {
     return this.#haveBegun;
   }
@@ -62,7 +62,7 @@ export class NodeCommands {
     return runAfter({ ...this.#gatedNode(this.#deps.node, registeredAs, signal), begun: this.#startedGates });
   }
 
-  /** Called when the step ends. Runs the `after` commands if the node never went down; otherwise they wait for its return. */
+  /** This is called when the step ends. Runs the `after` commands if the node never went down; otherwise they wait for its return. */
   async end(mayBeDown: boolean): Promise<void> {
     const { clock, node, report } = this.#deps;
     if (!mayBeDown && this.#registeredAs !== undefined) {

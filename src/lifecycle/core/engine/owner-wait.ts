@@ -7,13 +7,13 @@ import { awaitedOwner } from '../plan/version-owners.ts';
 import { traitsOf, type Judgement } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
 
-/** How long the other run may stay in one phase on one node. tuppr gives a node 30 minutes by default. */
+/** This says how long the other run may stay in one phase on one node. tuppr gives a node 30 minutes by default. */
 const PATIENCE_MS = 45 * 60_000;
 
 export class OwnerWait {
   #awaited: string | undefined;
 
-  /** True while the step waits. That does not count towards its deadline, since the other run may have many nodes. */
+  /** Returns true while the step waits. That does not count towards its deadline, since the other run may have many nodes. */
   get isWaiting(): boolean {
     return this.#awaited !== undefined;
   }

@@ -5,15 +5,15 @@ import { traitsOf, type StepAction } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
 
 export interface Prefetch {
-  /** Joins a download that is under way, or gives a recent result. Undefined on a second call, and if the download has failed already. */
+  /** Joins a download that is under way, or gives a recent result. It is undefined on a second call, and if the download has failed already. */
   readonly take: () => Promise<string | undefined>;
   readonly cancel: () => void;
 }
 
-/** Well below the hour after which Talos deletes an unused image. */
+/** A prefetched image counts for this long, which is well below the hour after which Talos deletes an unused image. */
 const MAX_AGE_MS = 10 * 60_000;
 
-/** The steps before which only precautions run. Any other step may be what makes a download work, such as a new registry mirror. */
+/** Returns the steps before which only precautions run. Any other step may be what makes a download work, such as a new registry mirror. */
 export function stepsBehindPrecautions(steps: readonly Step[]): ReadonlySet<Step> {
   const precautions = new Set<string>();
   const found = new Set<Step>();

@@ -164,7 +164,7 @@ function namesToRecord({ rendered }: RecordDeps, { node, facts }: NodeObservatio
 
 const MAX_DEPARTED = 20;
 
-/** The entries of nodes that have left the file, the latest first. One ends when its node is recorded again, or is seen wiped. */
+/** Returns the entries of nodes that have left the file, the latest first. One ends when its node is recorded again, or is seen wiped. */
 function departedNodes(
   before: AppliedRecord | undefined,
   applied: AppliedSettings,
@@ -176,7 +176,7 @@ function departedNodes(
   return new Map(entries.filter(([node]) => !applied.has(node) && !wiped.has(node)).slice(0, MAX_DEPARTED));
 }
 
-/** A node that was not read keeps its entry. */
+/** Returns the recorded values of each node. A node that was not read keeps its entry. */
 function recordedValues(
   { rendered, images, digest }: RecordDeps,
   observation: Observation,
@@ -194,7 +194,10 @@ function recordedValues(
   return values;
 }
 
-/** A run may end before it sends a setting, which Ichor 0.6.0 must not take for a lost one. A node that was not read keeps its entry. */
+/**
+ * Returns the marks of the settings that the nodes have yet to receive. A run may end before it sends a setting, which Ichor 0.6.0 must
+ * not take for a lost one. A node that was not read keeps its entry.
+ */
 function unconfirmedMarks(deps: RecordDeps, { nodes }: Observation, before?: AppliedRecord): AppliedSettings {
   const marks = new Map(before?.unconfirmed ?? []);
   for (const seen of nodes) {
@@ -215,7 +218,7 @@ function unconfirmedMarks(deps: RecordDeps, { nodes }: Observation, before?: App
 
 type MarkDeps = Pick<RecordDeps, 'rendered' | 'digest' | 'sending' | 'notes'>;
 
-/** The nodes for which this computer's own record has every setting that they got from the file. */
+/** Returns the nodes for which this computer's own record has every setting that they got from the file. */
 export async function nodesSentFromHere(deps: MarkDeps, { nodes }: Observation): Promise<readonly string[]> {
   const sent = await readSentSettings(deps.notes);
 
@@ -225,7 +228,7 @@ export async function nodesSentFromHere(deps: MarkDeps, { nodes }: Observation):
   });
 }
 
-/** The marks (short digests of config paths) of the file's settings on all nodes. For an unconfigured node, uses its future config. */
+/** Returns the marks (short digests of config paths) of the file's settings on all nodes. For an unconfigured node, uses its future config. */
 function desiredSettingMarks(
   deps: MarkDeps,
   { nodes }: Pick<Observation, 'nodes'>,
@@ -250,8 +253,8 @@ interface ComparedNode {
 }
 
 /**
- * The marks (short digests of config paths) of the file's current settings, in the config format that the node uses. The file claims a setting
- * only if the node has its value, has it staged or is about to get it, or if the node has an earlier value from the file.
+ * Returns the marks (short digests of config paths) of the file's current settings, in the config format that the node uses. The file
+ * claims a setting only if the node has its value, has it staged or is about to get it, or if the node has an earlier value from the file.
  */
 function fileSettingMarks(
   { digest, sending = [] }: MarkDeps,

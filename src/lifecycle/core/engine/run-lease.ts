@@ -23,13 +23,13 @@ export interface RunLeaseDeps {
 }
 
 export type Acquisition =
-  /** `releasedBy`: the holder that finished its work while this run waited. */
+  /** `releasedBy` names the holder that finished its work while this run waited. */
   | { readonly kind: 'held'; readonly releasedBy?: string | undefined }
   | { readonly kind: 'unwritable'; readonly why: string };
 
 /**
- * How long to wait for another holder's Lease to expire: twice the duration of Ichor's own Lease. A longer Lease was written by a person or
- * another program.
+ * This says how long to wait for another holder's Lease to expire: twice the duration of Ichor's own Lease. A longer Lease was written by
+ * a person or another program.
  */
 const HOLDER_DEADLINE_MS = 60_000;
 /** An API server that answers gets this long to accept the Lease. */
@@ -40,7 +40,7 @@ export function needsLease(step: Step): boolean {
   return !onlyWaits(step) && traitsOf(step).helpsLeaseHolder !== true;
 }
 
-/** Why no Lease can be written; undefined if one can. */
+/** Explains why no Lease can be written; undefined if one can. */
 export function whyNoLease(observation: Observation): string | undefined {
   const [alarm] = etcdAlarms(observation);
   if (alarm !== undefined) return `etcd has the alarm ${alarm}`;
@@ -50,7 +50,7 @@ export function whyNoLease(observation: Observation): string | undefined {
 export class RunLease {
   readonly #deps: RunLeaseDeps;
   #isWanted = false;
-  /** When this run began to wait for another holder. */
+  /** This is when this run began to wait for another holder. */
   #waitingSince: number | undefined;
   /** Steps that run in parallel share one attempt. */
   #retry: { readonly at: number; readonly attempt: Promise<unknown> } | undefined;
@@ -96,7 +96,7 @@ export class RunLease {
     }
   }
 
-  /** Called with each observation. Acquires the Lease once a new, repaired or restored cluster accepts writes. */
+  /** This is called with each observation. Acquires the Lease once a new, repaired or restored cluster accepts writes. */
   async follow(observation: Observation, signal: AbortSignal): Promise<void> {
     const { clock, lock } = this.#deps;
     if (!this.#isWanted || lock.latest?.kind === 'held' || !clusterAcceptsWrites(observation)) return;
@@ -120,7 +120,7 @@ export class RunLease {
     return `the Kubernetes API, to check that no other run is taking nodes down (${attempt.why})`;
   }
 
-  /** Called right before a step acts. */
+  /** This is called right before a step acts. */
   async prepareFor(step: Step): Promise<void> {
     const { endsApi, startsEtcd } = traitsOf(step);
     // The restored backup contains a stale Lease, whose holder is gone.
@@ -133,7 +133,7 @@ export class RunLease {
     return this.#deps.lock.release();
   }
 
-  /** The server of the plan may be the one that the Lease's holder is taking down. */
+  /** Acquires the Lease at any API server, since the one that answered the plan may be on the node that the Lease's holder is taking down. */
   async #takeAtAnyServer(signal: AbortSignal): Promise<LeaseAttempt> {
     const attempt = await this.#take(signal);
     if (attempt.kind !== 'unread') return attempt;

@@ -21,7 +21,7 @@ export interface WatchedOutcomes {
   readonly refusal?: IchorError;
 }
 
-/** Like `runSteps`, but aborts all steps if the user declines to wait. */
+/** Runs the steps like `runSteps`, but aborts all steps if the user declines to wait. */
 export async function runStepsWatched(
   engine: Engine,
   { steps, observation }: Pick<WatchDeps, 'steps' | 'observation'>,
@@ -68,7 +68,7 @@ interface WatchDeps {
 interface Obstacle {
   readonly why: string;
   readonly hint: string;
-  /** True if the obstacle is reported even for a machine that this run has reached before. */
+  /** This is true if the obstacle is reported even for a machine that this run has reached before. */
   readonly isLasting: boolean;
   readonly patienceMs: number;
 }
@@ -80,18 +80,18 @@ interface Stall {
 }
 
 /**
- * How long to wait before reporting a stalled node, which gives a time server a chance to correct its clock. Including the initial
- * observation, the wait stays under a minute.
+ * This says how long to wait before reporting a stalled node, which gives a time server a chance to correct its clock. Including the
+ * initial observation, the wait stays under a minute.
  */
 const REPORT_AFTER_MS = 30_000;
-/** How long to wait before reporting a blocked network path, since a VPN may be down only briefly. */
+/** This says how long to wait before reporting a blocked network path, since a VPN may be down only briefly. */
 const BARRIER_REPORT_AFTER_MS = 10_000;
 const CHECK_INTERVAL_MS = 5_000;
 
 class StalledNodes {
   readonly #deps: WatchDeps;
   readonly #stalls = new Map<string, Stall>();
-  /** When the wait began for each node that has not been reached yet. */
+  /** This is when the wait began for each node that has not been reached yet. */
   readonly #awaited = new Map<string, { readonly since: number; readonly startMs: number }>();
   #question: { readonly nodes: readonly string[]; readonly stop: AbortController } | undefined;
   #cancel: () => void;

@@ -50,7 +50,7 @@ export interface StatusOptions extends Partial<Pick<AssessDeps, 'findRun' | 'rea
 export const LEASE_PLACE = { namespace: RECORD_NAMESPACE, name: RECORDS.lease.name };
 /** A run counts as ended this long after its Lease has expired: the clocks of two computers may differ a little. */
 const LEASE_CLOCK_SKEW_MS = 60_000;
-/** How long `status` rechecks transient faults. For example, a released VIP moves within seconds. */
+/** This says how long `status` rechecks transient faults. For example, a released VIP moves within seconds. */
 const STATUS_TIMEOUT_MS = 10_000;
 
 export class StatusReader {
@@ -203,7 +203,7 @@ export class StatusReader {
     );
   }
 
-  /** The Lease holder, unless its run is known to have ended. Informational: a run still acquires the Lease before it changes anything. */
+  /** The Lease holder, unless its run is known to have ended. It is only informational: a run still acquires the Lease before it changes anything. */
   async leaseHolder(signal: AbortSignal): Promise<string | undefined> {
     const leaseObject = await this.#observer.kubernetes
       .session()

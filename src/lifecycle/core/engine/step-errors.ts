@@ -1,4 +1,4 @@
-/** The errors with which a step's loop ends, and those that do not end it. */
+/** Defines the errors with which a step's loop ends, and those that do not end it. */
 import { IchorError, type IchorErrorCode } from '../../../base/errors.ts';
 import type { Judgement, StepDefinition } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
@@ -32,8 +32,8 @@ export function judgedError(
 }
 
 /**
- * True if the call may have reached the node although no response came back. The code is `interrupted` when another step's poll closes the session
- * of an unresponsive node.
+ * Returns true if the call may have reached the node although no response came back. The code is `interrupted` when another step's poll
+ * closes the session of an unresponsive node.
  */
 export function isLostReply(reason: unknown): boolean {
   return reason instanceof IchorError && ['unreachable', 'deadline', 'interrupted'].includes(reason.code);

@@ -51,19 +51,19 @@ const KUBERNETES_PAUSE_MS = 1_000;
 export interface PollTiming {
   /** The time since a poll last found a change. */
   readonly quietMs: number;
-  /** How long the last poll took. */
+  /** This says how long the last poll took. */
   readonly pollMs: number;
-  /** True if all the step's nodes have open watch streams, whose first event ends the pause. */
+  /** This is true if all the step's nodes have open watch streams, whose first event ends the pause. */
   readonly isFollowed: boolean;
-  /** True if the step is waiting for its turn to act, which no stream reports. */
+  /** This is true if the step is waiting for its turn to act, which no stream reports. */
   readonly mayAct: boolean;
-  /** True if the step has rebooted its node, and the node answers. */
+  /** This is true if the step has rebooted its node, and the node answers. */
   readonly awaitsBoot?: boolean;
 }
 
 /**
- * The poll interval: short after a change, then a tenth of the quiet time. It also grows with the poll's duration, so that polling a hundred
- * nodes does not overload them or this computer.
+ * Returns the poll interval: short after a change, then a tenth of the quiet time. It also grows with the poll's duration, so that polling
+ * a hundred nodes does not overload them or this computer.
  */
 export function pauseMs(kind: StepDefinition, { quietMs, pollMs, isFollowed, mayAct, awaitsBoot }: PollTiming): number {
   const pauses = [

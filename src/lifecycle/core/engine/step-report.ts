@@ -38,7 +38,7 @@ export class StepReport {
   #wait: { readonly what: string; readonly since: number } | undefined;
   /** The displayed wait timer. It keeps running when the reason changes, and resets when the step leaves the queue. */
   #displayedTimer: { readonly isQueued: boolean; readonly since: number; readonly at: number } | undefined;
-  /** When each wait reason last applied. */
+  /** This is when each wait reason last applied. */
   readonly #reasonSeenAt = new Map<string, number>();
 
   constructor(engine: Engine, step: Step, kind: StepDefinition) {
@@ -47,7 +47,7 @@ export class StepReport {
     this.#kind = kind;
   }
 
-  /** The condition that the step waits for, and since when. */
+  /** Returns the condition that the step waits for, and since when. */
   get waitsFor(): { readonly what: string; readonly since: number } | undefined {
     return this.#wait;
   }

@@ -4,13 +4,13 @@ import type { Violation } from '../plan/invariants.ts';
 export interface Wait {
   readonly what: string;
   readonly hint?: string;
-  /** Shown after `what`. It may change without restarting `patienceMs`. */
+  /** This is shown after `what`. It may change without restarting `patienceMs`. */
   readonly note?: string;
   readonly patienceMs?: number;
   readonly isFault?: true;
   /** The other nodes that are down, if the step waits for one of them to return. */
   readonly nodes?: readonly string[] | undefined;
-  /** Present while the step waits for its turn. True if it waits for steps of this run, which does not count towards its deadline. */
+  /** This is present while the step waits for its turn. It is true if it waits for steps of this run, which does not count towards its deadline. */
   readonly isQueued?: boolean;
 }
 

@@ -25,9 +25,9 @@ export interface WaitCause {
   readonly rule: string;
   readonly message: string;
   readonly hint: string;
-  /** A service of the node keeps crashing, so the wait's own text changes with every restart. */
+  /** A service of the node keeps crashing, so the text of the wait changes with every restart. */
   readonly isCrashLoop: boolean;
-  /** The step can never end. */
+  /** The step can never succeed. */
   readonly isFinal: boolean;
 }
 
@@ -36,13 +36,13 @@ export interface RoundState {
   readonly disruptions: DisruptionLog;
   /** The steps that have no outcome yet, in dependency order. */
   readonly open: Set<Step>;
-  /** When a step last ended on each node, by the monotonic clock. An earlier diagnosis may show what that step has repaired. */
+  /** This is when a step last ended on each node, by the monotonic clock. An earlier diagnosis may show what that step has repaired. */
   readonly endedAt: Map<string | undefined, number>;
 }
 
 type Tools = Pick<StepTools, 'cluster' | 'clock' | 'reach' | 'confirmed'>;
 
-/** A wait makes no progress once it has taken this long, and longer than its step's estimate. */
+/** A wait counts as stalled once it has taken this long, and longer than its step's estimate. */
 export const STALLED_MS = 60_000;
 /** After this long, the run no longer excuses the faults that are normal during one. */
 export const EXCUSED_MS = 5 * 60_000;
@@ -55,10 +55,13 @@ export class WaitCauses {
   #since: number;
   #beforeCall: Observation | undefined;
   #askedAt: number;
-  /** A diagnosis reads the whole cluster, so before the wait is overdue only a problem of the step's nodes starts one. */
+  /**
+   * These are the last seen problems of the step's nodes. A diagnosis reads the whole cluster, so until the wait is overdue only such a
+   * problem starts one.
+   */
   #problems: readonly NodeProblem[] = [];
   #hasMissedCrash = false;
-  /** When those problems, or the nodes that answer, last changed. */
+  /** This is when those problems, or the nodes that answer, last changed. */
   #changed: { readonly at: number; readonly key: string };
   #bootWaits: string | undefined;
   #crashes: ReturningCrashes | undefined;
@@ -145,7 +148,10 @@ export class WaitCauses {
     );
   }
 
-  /** A step of the cluster does not wait for a silent node that the user has given up. Advice to start that node could split etcd. */
+  /**
+   * Returns the nodes that the step waits for. A cluster-wide step leaves out an unreachable node that the user has given up, since advice
+   * to start it could split etcd.
+   */
   #nodesOfStep(seen: Observation): readonly string[] {
     const { cluster, confirmed } = this.#tools;
     const isGivenUp = (name: string): boolean =>
@@ -153,7 +159,10 @@ export class WaitCauses {
     return nodesOfStep(this.#step, cluster).filter((name) => name === this.#step.node || !isGivenUp(name));
   }
 
-  /** A machine that an earlier step has started is silent for as long as its firmware takes. */
+  /**
+   * Returns how long the wait may take before it counts as stalled. A machine that an earlier step has started is unreachable while its
+   * firmware runs.
+   */
   #stalledMs(answering: readonly string[]): number {
     const { estimateMs, waitsFor } = this.#step;
     return Math.max(estimateMs, answering.length === 0 && waitsFor.length > 0 ? 2 * EXCUSED_MS : STALLED_MS);
@@ -196,7 +205,7 @@ export class WaitCauses {
     return deadEndOfTurn(nodes, states);
   }
 
-  /** False until a reboot that the step has requested has happened. Only what is seen after it counts. */
+  /** Returns false until a reboot that the step has requested has happened. Only what is seen after it counts. */
   #hasActed(seen: Observation): boolean {
     if (traitsOf(this.#step).takesNodeDown !== true) return true;
     const node = nodeIn(seen, this.#step.node ?? '');
@@ -245,12 +254,12 @@ function isPlannedOutage(step: Step): boolean {
   return sharesOutage === true || givesUpQuorum === true;
 }
 
-/** The last control planes to go down lose their etcd leader, and then their static pods crash. */
+/** Recognises a problem that a planned outage causes. The last control planes to go down lose their etcd leader, and then their static pods crash. */
 function followsFromOutage({ kind, service = '', refused }: NodeProblem): boolean {
   return kind === 'etcd-majority' || (kind === 'crash' && service.startsWith('kube-') && refused === undefined);
 }
 
-/** The error of a step whose cause `isFinal`. */
+/** Returns the error for a step that can never succeed. */
 export function deadEndError({ message, hint }: WaitCause): IchorError {
   return new IchorError('failed', message, { hint: `Waiting does not help. ${hint}` });
 }

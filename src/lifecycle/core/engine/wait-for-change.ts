@@ -1,4 +1,4 @@
-/** A pause between two polls that ends early on a change event. */
+/** Pauses between two polls, and ends the pause early on a change event. */
 import type { Clock } from '../../../base/system.ts';
 import type { NodeEventFeed } from '../../../observe/observer/observer.ts';
 

@@ -32,11 +32,11 @@ export interface VerifyRequest {
   /** Nodes that are known to be away. They are neither checked nor waited for. */
   readonly absent?: readonly string[];
   readonly pending?: PendingEdits | undefined;
-  /** Called before each round of checks, with its sessions. */
+  /** This is called before each round of checks, with its sessions. */
   readonly onInput?: ((input: HealthInput) => void) | undefined;
-  /** Asked after each round that fails. True ends the wait. */
+  /** This is asked after each round that fails. True ends the wait. */
   readonly isHopeless?: (conditions: readonly Condition[]) => boolean;
-  /** Called for each condition whose state or message is new. */
+  /** This is called for each condition whose state or message is new. */
   readonly onChange: (condition: Condition) => void;
 }
 

@@ -16,12 +16,12 @@ import type { Fleet } from '../../../observe/facts/machine-spec.ts';
 
 export interface AbsentNode {
   readonly name: string;
-  /** Why the node is unavailable, such as `cp-2 is upgrading`. */
+  /** This says why the node is unavailable, such as `cp-2 is upgrading`. */
   readonly why: string;
   readonly hint?: string;
 }
 
-/** The unavailable control planes other than `spared`. An unobserved node counts as available. */
+/** Returns the unavailable control planes other than `spared`. An unobserved node counts as available. */
 export function absentControlPlanes(cluster: Fleet, observation: Observation, spared: string): readonly AbsentNode[] {
   return controlPlanes(cluster).flatMap(({ name }) => {
     const absent =
@@ -74,7 +74,7 @@ function isBeingDrained({ schedulable, cordonedAt }: KubernetesNodeObservation, 
   return !schedulable && (cordonedAt === undefined || now - cordonedAt < DRAIN_MS);
 }
 
-/** The names of registered but unavailable workers, other than `spared`. */
+/** Returns the names of registered but unavailable workers, other than `spared`. */
 export function absentWorkers(cluster: Fleet, observation: Observation, spared: string): readonly string[] {
   const named = cluster.nodes
     .filter(
@@ -88,14 +88,14 @@ export function absentWorkers(cluster: Fleet, observation: Observation, spared: 
   return [...named, ...deadUnnamedNodes(cluster, observation)];
 }
 
-/** True for a new node that will take over an existing node's address. The Node at that address still belongs to the existing node. */
+/** Returns true for a new node that will take over an existing node's address. The Node at that address still belongs to the existing node. */
 function isSuccessor(name: string, { nodes }: Fleet, observation: Observation): boolean {
   if (nodeIn(observation, name)?.reached.kind === 'secure') return false;
   const found = registeredNode(name, observation)?.name;
   return found !== undefined && found !== name && nodes.some((other) => other.name === found);
 }
 
-/** The hint shown while a run waits for an unavailable node. */
+/** Returns the hint shown while a run waits for an unavailable node. */
 export function awayHint(name: string): string {
   return `Bring ${name} back. If it is gone for good, remove it from the cluster: \`ichor remove ${shellWord(name)}\`.`;
 }

@@ -1,4 +1,4 @@
-/** Shared messages about an outdated bundle, an unfinished rotation and stray CAs. */
+/** Has the shared messages about an outdated bundle, an unfinished rotation and stray CAs. */
 import { IchorError } from '../../../base/errors.ts';
 import { plural } from '../../../base/plural.ts';
 import { isOutdated, outdatedSecrets, type BundleState } from '../../../observe/facts/bundle-state.ts';
@@ -35,7 +35,7 @@ export function bundleRefusal({ message, hint }: Pick<HintedFinding, 'message' |
   return new IchorError('refused', message, { hint: `${NOTHING_CHANGED} ${hint}` });
 }
 
-/** The message for a node that has neither the old nor the new Talos CA during a rotation. */
+/** Returns the message for a node that has neither the old nor the new Talos CA during a rotation. */
 export function unknownTalosCaMessage(
   node: string,
   { address }: { readonly address: string },
@@ -52,7 +52,7 @@ export function unfinishedRotation(request: string, consequence: string): IchorE
   });
 }
 
-/** One finding for each CA or service account key that nodes accept, and that neither the bundle nor the cluster file has. */
+/** Returns one finding for each CA or service account key that nodes accept, and that neither the bundle nor the cluster file has. */
 export function strayCas({
   nodes,
 }: Observation): readonly { readonly secret: SecretName; readonly finding: HintedFinding }[] {

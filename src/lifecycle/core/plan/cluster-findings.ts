@@ -5,7 +5,7 @@ import { RULES } from '../../../reference/rules/rules.ts';
 import type { Finding } from '../../../spec/finding.ts';
 import type { Plan } from './plan.ts';
 
-/** About the Git checkout, or about an upgrade that has not begun. */
+/** These rules are about the Git checkout, or about an upgrade that has not begun, and not about the cluster. */
 const NOT_OF_CLUSTER: ReadonlySet<string> = new Set([
   'file-behind',
   'checkout-behind',
@@ -16,7 +16,7 @@ const NOT_OF_CLUSTER: ReadonlySet<string> = new Set([
   'overlay-changes',
 ]);
 
-/** Filed under runs, but true whatever the run does. */
+/** These rules are listed with those of runs, but hold whatever the run does. */
 const LASTING: ReadonlySet<string> = new Set([
   'addon-edited',
   'addon-not-in-effect',

@@ -52,7 +52,7 @@ export function withConsequences(plan: Plan, input: Input, { canStop }: { readon
   };
 }
 
-/** The file's findings that concern one of the steps, as warnings. A finding is left out if the observation refutes its premise. */
+/** Returns the file's findings that concern one of the steps, as warnings. A finding is left out if the observation refutes its premise. */
 export function findingsAboutSteps(
   { steps, path = [] }: Plan,
   { cluster, observation, rendered }: Input,
@@ -81,7 +81,7 @@ export function findingsAboutSteps(
   });
 }
 
-/** The file's advice for the node's next install, as warnings. A plan that wipes the node prints it while the node can still be asked. */
+/** Returns the file's advice for the node's next install, as warnings. A plan that wipes the node prints it while the node can still be asked. */
 export function installAdvice({ cluster }: Input, node: string): readonly Finding[] {
   return fileFindings(cluster).flatMap((finding): readonly Finding[] => {
     const consequence = RULES.get(finding.rule)?.consequence;

@@ -7,7 +7,7 @@ import { settlesDifference, traitsOf } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
 import type { PlanInput } from '../step/draft.ts';
 
-/** Undefined unless the step would reboot a node, or change an address or a mount, for such a correction. */
+/** Returns undefined unless the step would reboot a node, or change an address or a mount, for such a correction. */
 export function whyCorrectionWaits(
   step: Step,
   { cluster, observation }: Pick<PlanInput, 'cluster' | 'observation'>,
@@ -27,7 +27,10 @@ export function whyCorrectionWaits(
   return omitted && `it adds ${omitted}, which Ichor up to 0.6.0 left out for these patches`;
 }
 
-/** In place of the overlooked installer, the node got an Image Factory's. A new version of the right one is an ordinary upgrade. */
+/**
+ * Returns true if the node got an Image Factory installer in place of the one that was overlooked. A new version of the right installer is
+ * an ordinary upgrade.
+ */
 function runsOtherImage(seen: NodeObservation, installer: string): boolean {
   const [wanted, schematic] = [parseInstallerImage(installer), valueOf(seen.facts.schematic)];
   if (wanted.kind === 'factory') return wanted.schematicId !== schematic;

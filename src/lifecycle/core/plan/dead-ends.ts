@@ -4,18 +4,24 @@ import { controlPlanes, type Cluster } from '../../../spec/model.ts';
 import { traitsOf } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
 
-/** The nodes whose faults can hold the step up. */
+/** Returns the nodes whose faults can hold the step up. */
 export function nodesOfStep({ node }: Step, cluster: Cluster): readonly string[] {
   return node === undefined ? controlPlanes(cluster).map(({ name }) => name) : [node];
 }
 
-/** One working control plane is enough for a step of the whole cluster, so each of the step's nodes must lack a component that it needs. */
+/**
+ * Finds the fault that keeps the step from ever finishing. One working control plane is enough for a step of the whole cluster, so each of
+ * the step's nodes must lack a component that it needs.
+ */
 export function deadEndOf(step: Step, cluster: Cluster, states: readonly FinalState[]): FinalState | undefined {
   const { needsComponents = [] } = traitsOf(step);
   return stateOnAll(nodesOfStep(step, cluster), needsComponents, states);
 }
 
-/** For a step whose turn comes when one of the `absent` nodes is back. A node counts as back without its scheduler and controller manager. */
+/**
+ * Finds the fault that keeps a step from ever getting its turn, which comes when one of the `absent` nodes is back. A node counts as back
+ * without its scheduler and controller manager.
+ */
 export function deadEndOfTurn(absent: readonly string[], states: readonly FinalState[]): FinalState | undefined {
   return stateOnAll(absent, ['kubelet', 'etcd', 'kube-apiserver'], states);
 }

@@ -8,7 +8,7 @@ import { traitsOf } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
 
 export interface DisruptionOrder {
-  /** True for a step that makes its node unavailable. */
+  /** This is true for a step that makes its node unavailable. */
   readonly isDisruptive: (step: Step) => boolean;
   /** The nodes, in disruption order. */
   readonly nodes: readonly NodeSpec[];
@@ -94,7 +94,7 @@ export function unorderedControlPlanes(
   );
 }
 
-/** Ids of all steps that a step waits for, directly or through others. */
+/** Returns the ids of all steps that a step waits for, directly or through others. */
 export function ancestorsOf(steps: readonly Step[]): ReadonlyMap<string, ReadonlySet<string>> {
   const byId = new Map(steps.map((step) => [step.id, step]));
   const known = new Map<string, ReadonlySet<string>>();
@@ -114,7 +114,7 @@ export function ancestorsOf(steps: readonly Step[]): ReadonlyMap<string, Readonl
   return known;
 }
 
-/** True if the plan boots the step's node before the step begins, which ends what the node has staged or installed for its next boot. */
+/** Returns true if the plan boots the step's node before the step begins, which ends what the node has staged or installed for its next boot. */
 export function followsReboot(step: Step, steps: readonly Step[]): boolean {
   const boots = steps.filter((one) => one.node === step.node && rebootsNode(one));
   const earlier = boots.length === 0 ? undefined : ancestorsOf(steps).get(step.id);

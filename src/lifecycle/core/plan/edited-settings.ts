@@ -10,7 +10,7 @@ import { SECRET } from '../../../talos/settings/shown.ts';
 import { parseDocument } from '../../../talos/settings/setting.ts';
 
 export interface EditSource extends Pick<ObserverDeps, 'rendered' | 'digest'> {
-  /** The configs have samples for their secrets, so a value that differs may be no edit. */
+  /** The configs were rendered with sample secrets, so a value that differs need not be an edit. */
   readonly hasSamples: boolean;
 }
 

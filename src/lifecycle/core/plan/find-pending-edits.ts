@@ -26,7 +26,7 @@ export interface PendingInput extends EditSource {
   readonly images: ReadonlyMap<string, WantedImage>;
   readonly observation: Observation;
   readonly plan: Plan;
-  /** Undefined if the record is missing or cannot be read. */
+  /** This is undefined if the record is missing or cannot be read. */
   readonly readRecord: () => Promise<AppliedRecord | undefined>;
 }
 
@@ -59,7 +59,7 @@ export async function findPendingEdits(input: PendingInput): Promise<PendingEdit
   };
 }
 
-/** True if the file asks for the change, and the change has an effect. */
+/** Returns true if the file asks for the change, and the change has an effect. */
 export function isOfFile({ change, mayGo, isInert, wasFound }: ConfigDifference): boolean {
   return isInert !== true && wasFound !== true && (change !== 'removed' || mayGo === true);
 }

@@ -26,7 +26,7 @@ export function planOf({ input, steps, differences, findings, consents }: Draft,
   };
 }
 
-/** A digest that is equal for plans made from the same spec and secrets. */
+/** Returns a digest that is equal for plans made from the same spec and secrets. */
 function specDigest(input: Pick<PlanInput, 'cluster' | 'rendered' | 'digest'>): string {
   return input.digest(
     canonicalJson(

@@ -39,7 +39,7 @@ export function heldEditOf(step: Step, input: PlanInput, component?: string): He
   return { node, settings: valueDigests(input, node, suspects.length > 0 ? suspects : sends) };
 }
 
-/** The same on all nodes that get the same image or version. */
+/** Returns a key for the upgrade's target, which is the same on all nodes that get the same image or version. */
 export function upgradeTargetOf(step: Step): string | undefined {
   const { upgrades, setsVersion } = traitsOf(step);
   if (upgrades === undefined || setsVersion === undefined) return undefined;
@@ -48,7 +48,10 @@ export function upgradeTargetOf(step: Step): string | undefined {
   return createHash('sha256').update(canonicalJson(target)).digest('hex');
 }
 
-/** Nobody knows which setting of an edit was wrong, so a new value for any of them releases them all. */
+/**
+ * Returns the reverted edits that the file still has unchanged. Nobody knows which setting of an edit was wrong, so a new value for any of
+ * them releases them all.
+ */
 export function unchangedEdits(edits: readonly HeldEdit[], input: PlanInput): readonly HeldEdit[] {
   return edits.filter(({ node, settings }) => {
     const seen = nodeIn(input.observation, node);
@@ -59,7 +62,7 @@ export function unchangedEdits(edits: readonly HeldEdit[], input: PlanInput): re
   });
 }
 
-/** False once the node matches the file in all of the edit's settings: a person has applied them, or the file has dropped them. */
+/** Returns false once the node matches the file in all of the edit's settings: a person has applied them, or the file has dropped them. */
 export function isEditPending({ node, settings }: HeldEdit, observation: Observation): boolean {
   const config = nodeIn(observation, node)?.facts.config;
   if (config?.kind !== 'read') return config !== undefined;

@@ -22,7 +22,7 @@ export interface WindowInput {
   readonly begun?: ReadonlySet<string>;
 }
 
-/** Whether the step may begin now, so that it ends while its window is open. */
+/** Returns whether the step may begin now, so that it ends while its window is open. */
 export function stepWindowState(step: Step, { cluster, observation, confirmed, now, begun }: WindowInput): WindowState {
   const { beginsOutageMs, continuesOutage, completesEdit } = traitsOf(step);
   if (begun?.has(step.node ?? '') === true || continuesOutage === true || completesEdit === true)

@@ -74,7 +74,7 @@ export function contentGaps(observed: NodeObservation, wanted: WantedImage): rea
   return [...extensionGaps(observed, wanted), ...argumentGaps(observed, wanted)];
 }
 
-/** The extensions that the file lists beside a pinned schematic, and that the node does not run. */
+/** Returns the extensions that the file lists beside a pinned schematic, and that the node does not run. */
 export function lackedExtensions({ facts }: Pick<NodeObservation, 'facts'>, wanted: WantedImage): readonly string[] {
   if (facts.extensions.kind === 'unread') return [];
   return diffExtensions(facts.extensions.value, wanted.listed?.extensions ?? []).added;
@@ -100,7 +100,7 @@ function argumentGaps(observed: NodeObservation, wanted: WantedImage): readonly 
   return missing.length === 0 ? [] : [`it was started without the kernel arguments ${missing.join(' ')}`];
 }
 
-/** The file's kernel arguments that the running kernel was started without. */
+/** Returns the file's kernel arguments that the running kernel was started without. */
 export function lackedArguments({ facts }: NodeObservation, wanted: WantedImage): readonly string[] {
   const running = valueOf(facts.kernelArgs);
   const asked = wanted.kernelArgs ?? wanted.listed?.kernelArgs;
@@ -110,7 +110,7 @@ export function lackedArguments({ facts }: NodeObservation, wanted: WantedImage)
   return asked.map(shownArgument).filter((text) => !text.startsWith('-') && !present.has(text));
 }
 
-/** Whether the running config already asks for the wanted installer. */
+/** Returns whether the running config already asks for the wanted installer. */
 function namesInstaller({ facts }: NodeObservation): boolean {
   const config = valueOf(facts.config);
   return (

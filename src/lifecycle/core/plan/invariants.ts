@@ -38,7 +38,7 @@ export interface Violation {
   readonly hint?: string;
   /** The consent that would allow the step despite this violation. */
   readonly consent?: Consent;
-  /** True if other steps of this run, which have their own deadlines, will resolve the violation. */
+  /** This is true if other steps of this run, which have their own deadlines, will resolve the violation. */
   readonly endsInThisRun?: boolean;
 }
 
@@ -96,7 +96,7 @@ export function violationsOfStart(
   ];
 }
 
-/** Whether the step takes an etcd voter or a registered Node out of a cluster that is meant to keep working. */
+/** Returns whether the step takes an etcd voter or a registered Node out of a cluster that is meant to keep working. */
 export function isDisruption(step: Step, observation: Observation): boolean {
   const { takesNodeDown, sharesOutage } = traitsOf(step);
   if (takesNodeDown !== true || sharesOutage === true || step.node === undefined) return false;
@@ -107,8 +107,8 @@ export function isDisruption(step: Step, observation: Observation): boolean {
 }
 
 /**
- * True if the step is subject to the disruption limits. That includes service restarts, so that a kubelet or API server cannot fail on all
- * nodes at once.
+ * Returns true if the step is subject to the disruption limits. That includes service restarts, so that a kubelet or API server cannot
+ * fail on all nodes at once.
  */
 export function countsTowardDisruptionLimit(step: Step, observation: Observation): boolean {
   return isDisruption(step, observation) || (traitsOf(step).restartsService === true && step.node !== undefined);
@@ -149,7 +149,7 @@ function startViolations(steps: readonly Step[], { cluster, observation }: Invar
     });
 }
 
-/** The observation without the members that these steps wipe. The step that starts etcd is checked again just before it acts. */
+/** Returns the observation without the members that these steps wipe. The step that starts etcd is checked again just before it acts. */
 function observationAfterEtcdWipes(steps: readonly Step[], observation: Observation): Observation {
   const emptied = steps.filter((step) => traitsOf(step).emptiesEtcd === true).map(({ node }) => node);
   if (emptied.length === 0) return observation;
@@ -157,7 +157,7 @@ function observationAfterEtcdWipes(steps: readonly Step[], observation: Observat
   return { ...observation, nodes, kubernetes: unread('its etcd is emptied') };
 }
 
-/** The consents without which the step is refused. */
+/** Returns the consents without which the step is refused. */
 export function consentsOf(step: Step, { cluster, observation }: InvariantInput): readonly Consent[] {
   const { node = '' } = step;
   const { destroys, followsBoot, givesUpQuorum, isAllowedOutage, outage = 'reboot' } = traitsOf(step);
@@ -190,7 +190,7 @@ export function consentsOf(step: Step, { cluster, observation }: InvariantInput)
   ];
 }
 
-/** The loss of the consent to take a cluster's only control plane down. */
+/** Returns the loss of the consent to take a cluster's only control plane down. */
 export function onlyControlPlaneLoss(node: string): string {
   return `${node} is the only control plane: while it is down, etcd and the Kubernetes API are down too`;
 }

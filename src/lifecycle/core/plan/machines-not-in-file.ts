@@ -21,7 +21,7 @@ export function inventoryFindings(
   return [...conflicts, ...inventory.unlisted.map(unlistedFinding), ...unlistedEtcdFindings(observation)];
 }
 
-/** An unlisted etcd member has its own rule, because it still counts towards quorum. */
+/** Reports a machine that is not in the file. An unlisted etcd member has its own rule, because it still counts towards quorum. */
 function unlistedFinding({ name, member, registered }: UnlistedMachine): Finding {
   const hint = `If somebody else has added it, run \`git pull\`. Otherwise add it to the cluster file. Only if it is no longer wanted, \`ichor remove ${shellWord(name)}\` wipes it.`;
   if (member !== undefined) {

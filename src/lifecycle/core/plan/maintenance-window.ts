@@ -24,7 +24,7 @@ interface Span {
   readonly closesAt: number;
 }
 
-/** The open intervals from yesterday until a week ahead, sorted, with overlaps merged. */
+/** Returns the open intervals from yesterday until a week ahead, sorted, with overlaps merged. */
 function spansAround(windows: readonly MaintenanceWindow[], now: number): readonly Span[] {
   const single = windows.flatMap((window) => {
     const today = Math.floor(wallClock(now, window.timezone) / DAY_MS) * DAY_MS;
@@ -39,7 +39,7 @@ function spansAround(windows: readonly MaintenanceWindow[], now: number): readon
   return merged;
 }
 
-/** The window's interval on the day that starts at the local time `midnight`. */
+/** Returns the window's interval on the day that starts at the local time `midnight`. */
 function spanOn({ days, from, to, timezone }: MaintenanceWindow, midnight: number): Span | undefined {
   if (!days.includes(new Date(midnight).getUTCDay())) return undefined;
   const end = to > from ? to : to + 24 * 60;
@@ -49,7 +49,7 @@ function spanOn({ days, from, to, timezone }: MaintenanceWindow, midnight: numbe
   };
 }
 
-/** The time zone's local time, encoded as if it were UTC. */
+/** Returns the time zone's local time, encoded as if it were UTC. */
 function wallClock(moment: number, timezone: string): number {
   const parts = new Map(
     dateFormatFor(timezone)

@@ -1,4 +1,4 @@
-/** The consents that a plan still lacks, for one command that gives them all. */
+/** Collects the consents that a plan still lacks, for one command that gives them all. */
 import { IchorError } from '../../../base/errors.ts';
 import { optional } from '../../../base/record.ts';
 import { consentTokens, type Consent, type ConsentToken } from '../consent/consent.ts';
@@ -13,16 +13,16 @@ export function openConsentTokens(plan: Plan): readonly ConsentToken[] {
   return [...new Set([...open, ...awaited.filter((token) => !given.includes(token))])];
 }
 
-/** The consents for a line that a person may copy. It never has a `skip:`, since nobody should switch a check off in passing. */
+/** Returns the consents for a line that a person may copy. It never has a `skip:`, since nobody should switch a check off in passing. */
 export function consentsToCopy(tokens: readonly ConsentToken[]): readonly ConsentToken[] {
   return [...new Set(tokens)].filter((token) => !token.startsWith('skip:'));
 }
 
-/** The refusal of a run that lacks nothing but consents. */
+/** This error refuses a run that lacks nothing but consents. */
 export class MissingConsents extends IchorError {
-  /** Those without which the run cannot begin. */
+  /** The run cannot begin without these consents. */
   readonly required: readonly Consent[];
-  /** All that the plan lacks, also for the changes that it would leave out. */
+  /** These are all consents that the plan lacks, including those for the changes that it would leave out. */
   readonly tokens: readonly ConsentToken[];
 
   constructor(message: string, { hint, required, tokens }: Pick<MissingConsents, 'hint' | 'required' | 'tokens'>) {
@@ -32,7 +32,7 @@ export class MissingConsents extends IchorError {
   }
 }
 
-/** True if the plan lacks consents of several kinds, so that none of its hints has a flag that would be enough. */
+/** Returns true if the plan lacks consents of several kinds, so that none of its hints has a flag that would be enough. */
 export function lacksSeveralConsents(plan: Plan): boolean {
   const hasOffer = plan.consents?.some(({ need, givenAs }) => need === 'optional' && givenAs === undefined) === true;
   const isWaiting = hasOffer || pendingDifferences(plan).some(({ confirm }) => confirm !== undefined);

@@ -35,7 +35,7 @@ export function isInstallerChange(difference: ConfigDifference): boolean {
   return INSTALLER_IMAGE.is(difference);
 }
 
-/** Where the node differs both from the file and from the image that was applied. */
+/** Returns the points in which the node differs both from the file and from the image that was applied. */
 export function imageFaults(seen: NodeObservation, wanted: WantedImage, applied: AppliedValues): ImageFaults {
   const { added, removed } = extensionDrift(valueOf(seen.facts.extensions) ?? [], wanted);
   const wasApplied = (name: string): boolean => applied.has(extensionId(name));

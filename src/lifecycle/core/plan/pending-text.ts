@@ -1,6 +1,6 @@
 /**
- * Short descriptions of pending changes, for alerts and the end of a run. Setting values are omitted, because alerts are sent to other
- * systems.
+ * Writes short descriptions of pending changes, for alerts and the end of a run. Setting values are omitted, because alerts are sent to
+ * other systems.
  */
 import { groupBy } from '../../../base/node-names.ts';
 import { plural } from '../../../base/plural.ts';
@@ -20,7 +20,7 @@ export function nodesText(nodes: readonly string[]): string {
   return names.length > MAX_NAMES ? `${names.length} nodes` : names.join(', ');
 }
 
-/** The nodes as the subject of a regular verb: `w-1 needs`, or `5 nodes need`. */
+/** Returns the nodes as the subject of a regular verb: `w-1 needs`, or `5 nodes need`. */
 export function nodesWithVerb(nodes: readonly string[], verb: string): string {
   return `${nodesText(nodes)} ${verb}${plural(new Set(nodes).size, 's', '')}`;
 }

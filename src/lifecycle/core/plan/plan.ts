@@ -1,4 +1,4 @@
-/** A plan: what would be done, why, how long it takes, and what was seen but is left alone. Versioned JSON data without secrets. */
+/** A plan says what would be done, why, how long it takes, and what was seen but is left alone. It is versioned JSON data without secrets. */
 import type { Finding } from '../../../spec/finding.ts';
 import { criticalPathMs } from '../step/estimates.ts';
 import type { Step } from '../step/step.ts';
@@ -12,11 +12,11 @@ export interface Plan {
   readonly cluster: string;
   /** A keyed digest of the rendered configs, which detects changes to the spec or secrets since planning. */
   readonly specDigest: string;
-  /** The digests cover configs that list each certificate name once. Absent in plans up to Ichor 0.3. */
+  /** The digests cover configs that list each certificate name once. It is absent in plans up to Ichor 0.3. */
   readonly hasUniqueNames?: true;
-  /** A keyed digest of `limits` and `gates`, which control how steps run. Absent in plans from earlier releases. */
+  /** A keyed digest of `limits` and `gates`, which control how steps run. It is absent in plans from earlier releases. */
   readonly limitsDigest?: string;
-  /** Milliseconds since the epoch, by the run's clock. */
+  /** The time is in milliseconds since the epoch, by the run's clock. */
   readonly createdAt: number;
   /** The steps, in dependency order. */
   readonly steps: readonly Step[];
@@ -39,26 +39,26 @@ export interface Plan {
 
 export interface HeldStep {
   readonly step: Step;
-  /** When the window opens, in its own time zone: `Sat 2026-12-26 22:00 Europe/Berlin`. */
+  /** This is when the window opens, in its own time zone: `Sat 2026-12-26 22:00 Europe/Berlin`. */
   readonly until: string;
 }
 
 export interface LeftStep {
   readonly step: Step;
-  /** Who must act. `cluster` means that the step only waits or depends on an unreachable node, which may resolve itself. */
+  /** This says who must act. `cluster` means that the step only waits or depends on an unreachable node, which may resolve itself. */
   readonly to: 'person' | 'cluster';
-  /** The reason, without a full stop. Absent if the step merely depends on another skipped step. */
+  /** The reason, without a full stop. It is absent if the step merely depends on another skipped step. */
   readonly why?: string;
   /** The `--confirm` values that the step needs. */
   readonly confirm: readonly string[];
 }
 
-/** True if a step is certain to fail or be refused, now or when its window opens. */
+/** Returns true if a step is certain to fail or be refused, now or when its window opens. */
 export function isStopped({ findings }: Plan): boolean {
   return findings.some(({ stops }) => stops !== undefined);
 }
 
-/** True if the plan has no steps and no pending differences, as after a successful run. */
+/** Returns true if the plan has no steps and no pending differences, as after a successful run. */
 export function isEmpty(plan: Plan): boolean {
   if (isStopped(plan)) return false;
   return plan.steps.length === 0 && (plan.held ?? plan.left) === undefined && pendingDifferences(plan).length === 0;
@@ -92,7 +92,7 @@ export function subplanForNodes(plan: Plan, names: ReadonlySet<string>): Plan {
   };
 }
 
-/** The CNI steps that merely wait for joining nodes. Empty if any joining node is selected. */
+/** Returns the CNI steps that merely wait for joining nodes. The result is empty if any joining node is selected. */
 function waitsForOthers(steps: readonly Step[], names: ReadonlySet<string>): readonly string[] {
   const wait = steps.find((step) => traitsOf(step).cni === 'install' && step.impact === 'none');
   const joining = steps.filter(
@@ -125,12 +125,12 @@ export function stepIdsOf({ steps, held = [] }: Plan): ReadonlySet<string> {
   return new Set([...steps, ...held.map(({ step }) => step)].map(({ id }) => id));
 }
 
-/** The digests of the settings that each step sends, by the step's id. */
+/** Returns the digests of the settings that each step sends, by the step's id. */
 export function sendsOf({ steps, held = [] }: Plan): ReadonlyMap<string, readonly string[]> {
   return new Map([...steps, ...held.map(({ step }) => step)].map((step) => [step.id, traitsOf(step).sends ?? []]));
 }
 
-/** The steps that prepare the next plan, and their dependencies. */
+/** Returns the steps that prepare the next plan, and their dependencies. */
 export function preparingSteps(steps: readonly Step[]): readonly Step[] {
   const ids = steps.flatMap((step) => (traitsOf(step).preparesPlan ? [step.id, ...step.waitsFor] : []));
   return steps.filter(({ id }) => ids.includes(id));
@@ -161,7 +161,7 @@ export function whyPlanIsStale(earlier: Plan, now: Plan): string | undefined {
   return added === undefined ? undefined : `${added} is now also needed`;
 }
 
-/** The error findings, which exclude their nodes from the plan. */
+/** Returns the error findings, which exclude their nodes from the plan. */
 export function barringFindings(plan: Plan): readonly Finding[] {
   return plan.findings.filter((finding) => finding.severity === 'error');
 }

@@ -30,7 +30,7 @@ export function premiseOf(finding: Finding, steps: readonly Step[], observation:
   return platform.hasDns ? 'refuted' : 'seen';
 }
 
-/** True if the steps give the node a setting that it does not run yet. A machine that has no config runs none. */
+/** Returns true if the steps give the node a setting that it does not run yet. A machine that has no config runs none. */
 function bringsSetting(setting: SettingMatcher, steps: readonly Step[], seen: NodeObservation | undefined): boolean {
   const installs = steps.some((step) => traitsOf(step).enrollsMachine === true);
   const config = seen && valueOf(seen.facts.config);
@@ -67,7 +67,7 @@ export function awaitingPremises(
 }
 
 const VIRTUAL_DISK = /virtio|qemu|vmware|vbox|virtual disk|\bxvd/i;
-/** A locally administered address, or one of Proxmox, VMware, Xen or Hyper-V. */
+/** This matches a locally administered MAC address, or one of Proxmox, VMware, Xen or Hyper-V. */
 const VIRTUAL_MAC = /^(.[26ae]|bc:24:11|00:50:56|00:0c:29|00:16:3e|00:15:5d):/i;
 
 /** A VM can have a real disk or a real NIC by passthrough, so bare metal takes both as evidence. */

@@ -12,13 +12,16 @@ export interface Refusal {
   readonly hint?: string | undefined;
 }
 
-/** Why the plan's run is refused whatever the user confirms. A step that a window holds, or that an unattended run leaves, refuses no run yet. */
+/**
+ * Explains why the plan's run is refused whatever the user confirms. A step that a window holds, or that an unattended run leaves, refuses
+ * no run yet.
+ */
 export function refusalOf({ findings, held = [], left = [] }: Plan): Refusal | undefined {
   const later = new Set([...held, ...left].map(({ step }) => step.id));
   return refusalFor(findings.filter(({ stops = [] }) => stops.some((id) => !later.has(id))));
 }
 
-/** Why a run of just these steps is refused. */
+/** Explains why a run of just these steps is refused. */
 export function refusalOfSteps({ findings }: Plan, steps: readonly Step[]): Refusal | undefined {
   return refusalFor(findings.filter(({ stops }) => steps.some(({ id }) => stops?.includes(id))));
 }

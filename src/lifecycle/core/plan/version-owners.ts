@@ -12,7 +12,10 @@ import { traitsOf } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
 import type { Traits } from '../step/traits.ts';
 
-/** The owner whose run this disruptive step waits for. Repairs, shutdowns and work on a broken node never wait: that run may be stuck on it. */
+/**
+ * Returns the owner whose run this disruptive step waits for. Repairs, shutdowns and work on a broken node never wait: that run may be
+ * stuck on it.
+ */
 export function awaitedOwner(step: Step, observation: Observation, confirmed: Confirmed): VersionOwner | undefined {
   const skips = skippedGates(confirmed);
   const active = observation.versionOwners?.find((one) => one.activity !== undefined && !skips(one.controller));
@@ -58,7 +61,7 @@ function consentsToChange(
   });
 }
 
-/** Positive for an upgrade, and negative for a downgrade. 0 if either text is no version. */
+/** Returns a positive number for an upgrade, a negative one for a downgrade, and 0 if either text is not a version. */
 function direction(from: string, to: string): number {
   const [start, end] = [tryParseVersion(from), tryParseVersion(to)];
   return start && end ? compareVersions(end, start) : 0;

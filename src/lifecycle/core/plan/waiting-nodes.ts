@@ -63,7 +63,7 @@ function refusePartialOutage({ steps }: Plan, names: ReadonlySet<string>): void 
   );
 }
 
-/** True for a disk error on an unselected node, which should not fail the run. False if etcd may be waiting for that node. */
+/** Returns true for a disk error on an unselected node, which should not fail the run. The result is false if etcd may be waiting for that node. */
 function isUnrelatedDiskError(
   { severity, rule, node }: Plan['findings'][number],
   names: ReadonlySet<string>,

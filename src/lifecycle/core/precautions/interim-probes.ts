@@ -52,7 +52,7 @@ interface Proof {
   readonly awaitsRepairs: boolean;
   /** The canary's steps that precede the step. Only a step on another node has any. */
   readonly canarySteps: readonly Step[];
-  /** True if the step gives another node a change that the canary got in an earlier run, and that no probe has passed. */
+  /** This is true if the step gives another node a change that the canary got in an earlier run, and that no probe has passed. */
   readonly spreadsUnproven: boolean;
 }
 

@@ -11,7 +11,7 @@ interface GateSources {
   readonly isSimulated?: boolean;
 }
 
-/** Undefined if there is nothing to check. */
+/** Returns undefined if there is nothing to check. */
 export function withObjectGates(
   { cluster, gates, isSimulated }: GateSources,
   objects: () => ObjectServer | undefined,

@@ -1,4 +1,4 @@
-/** The shared definition of the steps that `precautions.ts` inserts before a change. */
+/** Has the shared definition of the steps that `precautions.ts` inserts before a change. */
 import type { StepContext } from '../step/step-context.ts';
 import { defineStep, done, due, GO, type StepAction, type StepDefinition, type StepKind } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';

@@ -21,7 +21,7 @@ import { preparingSteps, type Plan } from '../plan/plan.ts';
 interface EtcdLoss {
   readonly steps: readonly Step[];
   readonly nodes: readonly NodeObservation[];
-  /** True if no observed healthy member keeps the data. */
+  /** This is true if no observed healthy member keeps the data. */
   readonly isLastCopy: boolean;
 }
 
@@ -55,7 +55,7 @@ function mayNeedPrecaution(step: Step): boolean {
   return Boolean(destroys ?? emptiesEtcd ?? needsBackup ?? restores);
 }
 
-/** The common fields of a precaution step. Each waits for the previous one, so that no needless backup is taken if a gate fails. */
+/** Returns the common fields of a precaution step. Each waits for the previous one, so that no needless backup is taken if a gate fails. */
 function nextPrecautionFields({ steps }: Draft, because: string, waitingFor: string) {
   return { because, waitingFor, waitsFor: steps.slice(-1).map(({ id }) => id), estimateMs: ESTIMATES_MS.apply };
 }
@@ -73,7 +73,7 @@ function etcdLoss({ input, inventory: { etcd } }: Draft, all: readonly Step[]): 
   return { steps, nodes, isLastCopy: !isKept || nodes.some(({ node }) => etcd.membersWith(node) === 1) };
 }
 
-/** True if the step may erase etcd data. Any destructive step counts, unless it is known to wipe only other volumes and disks. */
+/** Returns true if the step may erase etcd data. Any destructive step counts, unless it is known to wipe only other volumes and disks. */
 function erasesEtcd(step: Step, { facts }: NodeObservation): boolean {
   const { destroys, emptiesEtcd, leavesCluster, wipes } = traitsOf(step);
   if (destroys === undefined) return emptiesEtcd === true;
@@ -121,7 +121,7 @@ function endsCluster(step: Step): boolean {
   return traitsOf(step).givesUpQuorum === true;
 }
 
-/** True if an earlier run has wiped a machine. A blank machine counts if it still has a Node or, with the API down, is a control plane. */
+/** Returns true if an earlier run has wiped a machine. A blank machine counts if it still has a Node or, with the API down, is a control plane. */
 function hasTeardownBegun({ inventory, input }: Draft): boolean {
   return inventory.bindings.some(
     ({ spec, seen, registered, vm }) =>

@@ -34,7 +34,7 @@ interface Stores {
   readonly clock: Clock;
 }
 
-/** A run that `finishesEarlier` probes even if it has no other step. A store that fails stops no run. */
+/** Opens the record of earlier pod probes. A run that `finishesEarlier` probes even if it has no other step. A store that fails stops no run. */
 export function openProbeMemory({ notes, tools, clock }: Stores, finishesEarlier: boolean): ProbeMemory {
   let [isRead, isOwn] = [false, false];
   let recalled: Note | undefined;
@@ -82,7 +82,7 @@ export function openProbeMemory({ notes, tools, clock }: Stores, finishesEarlier
   return memory;
 }
 
-/** Empty if there is no record; undefined if the cluster does not tell. */
+/** Reads the record. It is empty if there is none, and undefined if the cluster cannot be read. */
 async function readRecord(objects: ObjectServer | undefined): Promise<string | undefined> {
   if (objects === undefined) return undefined;
   return getRecord(objects, RECORDS.probeBaseline, CALL).then(

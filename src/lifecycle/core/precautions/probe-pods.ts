@@ -15,7 +15,7 @@ import { BrokenError, revertsOnFailure } from '../step/way-back.ts';
 import { roughDuration } from '../../../base/duration.ts';
 
 export type ProbeArguments = {
-  /** `repair` and `canary` come after that part of the plan, and hold the rest. */
+  /** The probes `repair` and `canary` come after that part of the plan, and the other steps wait for them. */
   when: 'before' | 'repair' | 'canary' | 'after';
   mustPass?: true;
   /** The canary's changes that reach no other node until this probe has passed. */
@@ -45,7 +45,7 @@ const FAILURE_HINTS = {
     'The canary keeps its change, and the nodes after it wait until the test passes. Correct the file and run this again, or remove `limits.canary` to go on anyway.',
 };
 const SUBJECT = 'pod traffic, Services and DNS';
-/** How long proxies, CNI agents and CoreDNS may take to recover from the change. */
+/** This says how long proxies, CNI agents and CoreDNS may take to recover from the change. */
 const PATIENCE_MS = 3 * 60_000;
 const PAUSE_MS = 15_000;
 /** A diagnosis reads the whole cluster, so it is made at every third of the tries that fail alike. */
@@ -85,7 +85,7 @@ async function keepBaseline(memory: ProbeMemory): Promise<void> {
   await memory.keep?.(memory.inherited ?? memory.baseline ?? []);
 }
 
-/** Never stops the run, which may be the repair. */
+/** Takes the baseline. It never stops the run, since the run may be what repairs the cluster. */
 async function probeBefore(args: ProbeArguments, context: StepContext, memory: ProbeMemory): Promise<ActionOutcome> {
   const inherited = args.isFresh === true ? undefined : memory.inherited;
   // A run takes back only what it has broken itself, so with a way back it also needs the present state.
@@ -137,10 +137,10 @@ interface Attempt {
   readonly faults: readonly ProbeFault[];
   /** The summary of the results for the user. */
   readonly evidence: string;
-  /** True if the result is worse than the baseline, or than what must pass, so that waiting may help. */
+  /** This is true if the result is worse than the baseline, or than what must pass, so that waiting may help. */
   readonly mayImprove: boolean;
   readonly isFirst: boolean;
-  /** True if this try began after `PATIENCE_MS` had passed. */
+  /** This is true if this try began after `PATIENCE_MS` had passed. */
   readonly isLast: boolean;
   /** The monotonic time of the first try. */
   readonly since: number;
@@ -188,7 +188,7 @@ function isClean({ results, faults }: Attempt): boolean {
 interface ProbeFailure {
   readonly broken: readonly ProbeFault[];
   readonly cause: ProbeCause | undefined;
-  /** True if the fault is confirmed, and this run has caused it. */
+  /** This is true if the fault is confirmed, and this run has caused it. */
   readonly mayTakeBack: boolean;
 }
 
@@ -203,7 +203,7 @@ function probeError(args: ProbeArguments, { broken, cause, mayTakeBack }: ProbeF
   return new BrokenError(message, { hint: revertsOnFailure(context.cluster) ? advice : hint });
 }
 
-/** A record that cannot be written must not hide the failure itself. */
+/** Records the failed tests in the cluster. A record that cannot be written must not hide the failure itself. */
 async function recordFailure(broken: readonly ProbeFault[], context: StepContext): Promise<void> {
   const server = probeSetting(context)?.server;
   if (server === undefined) return;
@@ -235,7 +235,10 @@ async function lastingCause(
   return explainProbe?.(results, signal).catch(() => void signal.throwIfAborted());
 }
 
-/** Only the closing probe answers for all that an earlier run broke. Otherwise the correction would never get past the canary. */
+/**
+ * Returns the results to compare with. Only the final probe must also pass what an earlier run broke, or the correction would never get
+ * past the canary.
+ */
 function baselinesFor(
   when: ProbeArguments['when'],
   { baseline, inherited, canary }: ProbeMemory,
@@ -244,7 +247,7 @@ function baselinesFor(
   return [earlier, baseline === inherited ? undefined : baseline].filter((results) => results !== undefined);
 }
 
-/** A test that passed in any of the baselines must still pass. */
+/** Returns the faults in the results. A test that passed in any of the baselines must still pass. */
 function faultsSince(
   baselines: readonly (readonly ProbeResult[])[],
   results: readonly ProbeResult[],
@@ -270,7 +273,7 @@ async function notePassed(args: ProbeArguments, results: readonly ProbeResult[],
   await keepBaseline(memory);
 }
 
-/** Tests from every Ready node. Empty if there is none, or the API does not answer. */
+/** Tests from every Ready node. The result is empty if there is none, or the API does not answer. */
 async function probe(context: StepContext, omitted: Texts = []): Promise<readonly ProbeResult[]> {
   const setting = probeSetting(context);
   const nodes = readyNodes(context.observation).flatMap(({ name, machine }) => (omitted.includes(machine) ? [] : name));

@@ -1,4 +1,4 @@
-/** The only step that backs up etcd during a run. */
+/** Defines the only step that backs up etcd during a run. */
 import { MissingKeyError } from '../../../backup/missing-key.ts';
 import { IchorError } from '../../../base/errors.ts';
 import { controlPlanes } from '../../../spec/model.ts';
@@ -15,11 +15,11 @@ import { NOTHING_CHANGED } from '../../../base/no-change.ts';
 
 export type SaveEtcdArguments = {
   occasion: BackupOccasion;
-  /** The nodes that are about to lose their data. Absent if etcd survives, in which case any member will do. */
+  /** The nodes that are about to lose their data. It is absent if etcd survives, in which case any member will do. */
   holders?: Texts;
   /** The plan's consents already accept the loss of an unreadable database. */
   mayBeUnreadable?: true;
-  /** The file to write, which this run then restores. Defaults to a new backup. */
+  /** The file to write, which this run then restores. It defaults to a new backup. */
   into?: string;
   /** The backup is the last step of a rotation. If just the backup fails, the rotation must not be repeated. */
   isLast?: true;

@@ -13,8 +13,8 @@ import { probePods, type ProbeArguments } from './probe-pods.ts';
 import { saveEtcd } from './save-etcd.ts';
 
 /**
- * Each round of a run ends with a probe, which is the next round's baseline, so an upgrade path stops at the stage that breaks something. A
- * rollout of the file is also probed after its repairs and after the canary.
+ * Adds the pod probes to a plan. Each round of a run ends with a probe, which is the next round's baseline, so an upgrade path stops at
+ * the stage that breaks something. A rollout of the file is also probed after its repairs and after the canary.
  */
 export function withProbes(plan: Plan, input: PlanInput, memory: ProbeMemory = {}, isRollout = true): Plan {
   const risky = plan.steps.filter(affectsTraffic);
@@ -101,12 +101,15 @@ function probeMaker(input: PlanInput, risky: readonly Step[]): MakeProbe {
   };
 }
 
-/** A baseline after the change would excuse whatever it has broken. */
+/** Returns true if an earlier run has made the change already. A baseline after the change would excuse whatever it has broken. */
 function isTooLateForBaseline(risky: readonly Step[]): boolean {
   return risky.length === 0 || risky.map(traitsOf).some((traits) => traits.endsEarlierRun && traits.affectsTraffic);
 }
 
-/** Such a Node stays Ready for a while, and its repair would wait for a pod that never starts. */
+/**
+ * Returns the nodes under repair whose kubelet or container runtime is not up to date. Such a Node stays Ready for a while, and its repair
+ * would wait for a pod that never starts.
+ */
 function nodesWithoutKubelet({ observation }: PlanInput, risky: readonly Step[]): readonly string[] {
   return observation.nodes
     .filter(({ node }) => risky.some((step) => step.node === node && isRepair(step)))
@@ -120,7 +123,7 @@ function isPartOfOutage(step: Step): boolean {
   return [sharesOutage, beginsOutageMs, continuesOutage, restoresTraffic].some(Boolean);
 }
 
-/** Whatever restarts a service, a system pod or a node of the cluster, unless the step declares that it is harmless. */
+/** Returns true for whatever restarts a service, a system pod or a node of the cluster, unless the step declares that it is harmless. */
 export function affectsTraffic(step: Step): boolean {
   const traits = traitsOf(step);
   if (traits.affectsTraffic !== undefined) return traits.affectsTraffic;
@@ -153,8 +156,8 @@ function afterBaseline(steps: readonly Step[], baseline: Step): readonly Step[] 
 }
 
 /**
- * Such a backup may contain the probe's pods, which expire with their Job after a restore. A backup before a wipe is meant to be restored, so
- * it is kept free of them.
+ * Returns the etcd backups that precede an upgrade. Such a backup may contain the probe's pods, which expire with their Job after a
+ * restore. A backup before a wipe is meant to be restored, so it is kept free of them.
  */
 function upgradeBackups(steps: readonly Step[]): readonly Step[] {
   return saveEtcd.among(steps).filter(({ id, args }) => {

@@ -5,7 +5,7 @@ import { ownerOf } from '../../../kubernetes/addons/owner.ts';
 import type { LiveObject, ObjectServer } from '../../../kubernetes/port.ts';
 import { valueOf, type Observation } from '../../../observe/facts/observation.ts';
 
-/** Returns `namespace/name` for each. Empty if they cannot be listed, which only costs a notice too many. */
+/** Returns `namespace/name` for each. The result is empty if they cannot be listed, which only costs a notice too many. */
 export async function readAddonWorkloads(
   server: ObjectServer,
   { platform }: Observation,

@@ -20,7 +20,7 @@ import type { StepOutcome } from '../engine/engine.ts';
 export interface Excess {
   /** The steps that the approval does not cover. */
   readonly unapproved: readonly Step[];
-  /** Those among them that would undo somebody else's change. */
+  /** These unapproved steps would undo somebody else's change. */
   readonly undoing: readonly Step[];
 }
 
@@ -76,7 +76,7 @@ export class Approval {
     );
   }
 
-  /** True for an announced stage, and for work that follows from the approved plan. */
+  /** Returns true for an announced stage, and for work that follows from the approved plan. */
   #isConsequence(step: Step, seen: Observations): boolean {
     const { plan } = this.#approved;
     const { isOfStage, announcedBy = [] } = traitsOf(step);

@@ -19,12 +19,12 @@ import { refusalUnderPods } from './mount-guard.ts';
 import { Approval, isHighImpact } from './approval.ts';
 import { NOTHING_CHANGED } from '../../../base/no-change.ts';
 
-/** No other run can have begun and ended during a shorter prompt. */
+/** No other run can have begun and ended during a prompt that is shorter than this. */
 const BRIEF_PROMPT_MS = 1_000;
 
 export interface Session extends Pick<Run, 'parts' | 'request' | 'progress' | 'signal'> {
   readonly operation: Operation;
-  /** Absent until the first plan is approved. */
+  /** This is absent until the first plan is approved. */
   approval?: Approval;
   /** The ids of the pod probes in the plans that were shown. */
   shownProbes?: readonly string[];
@@ -64,7 +64,7 @@ export async function approvedRound(
   }
 }
 
-/** Some steps record no facts, so only their arguments show a change. */
+/** Returns true if two plans do the same work. Some steps record no facts, so only their arguments show a change. */
 function isSameWork(one: Plan, other: Plan): boolean {
   const workOf = ({ steps }: Plan): string => JSON.stringify(steps.map(({ id, args }) => [id, args]));
   return workOf(one) === workOf(other);
@@ -99,8 +99,8 @@ async function planWithOptionalConsents(session: Session, known: Reading | undef
 }
 
 /**
- * Plans as if the user had accepted these offers, and those that they lead to. Undefined if that plan cannot run, since the user may still
- * decline them and run the rest.
+ * Plans as if the user had accepted these offers, and those that they lead to. The result is undefined if that plan cannot run, since the
+ * user may still decline them and run the rest.
  */
 async function readWithOffers(
   session: Session,
@@ -133,7 +133,7 @@ function withOpenConsents(plan: Plan, offers: readonly Consent[]): Plan {
   return { ...plan, ...optional('consents', consents) };
 }
 
-/** The consents still to ask for. */
+/** Returns the consents still to ask for. */
 function missingConsents(
   { parts, promptedConsents }: Session,
   { plan }: Reading,

@@ -42,8 +42,8 @@ export function operationGuard({ cluster, prunes }: RunDeps, operation: Operatio
 }
 
 /**
- * The guard for `plan`, `status`, `doctor` and `watch`, which never refuses. An outdated bundle empties the plan, since `apply` would do
- * nothing.
+ * Returns the guard for `plan`, `status`, `doctor` and `watch`, which never refuses. An outdated bundle empties the plan, since `apply`
+ * would do nothing.
  */
 export function reportGuard(): BundleGuard {
   return {
@@ -68,7 +68,7 @@ function reliesOnOutdated({ steps }: Plan, cluster: Cluster, observation: Observ
   return steps.some((step) => traitsOf(step).enrollsMachine) && !startsAnew;
 }
 
-/** True if outdated secrets block the Talos or Kubernetes API. A run could then not check quorum, drain a node or acquire the Lease. */
+/** Returns true if outdated secrets block the Talos or Kubernetes API. A run could then not check quorum, drain a node or acquire the Lease. */
 function lacksAccess(cluster: Cluster, observation: Observation): boolean {
   return outdatedOnControlPlanes(cluster, observation).some(
     ({ name }) => name === 'talos-ca' || (name === 'kubernetes-ca' && observation.kubernetes.kind === 'unread'),

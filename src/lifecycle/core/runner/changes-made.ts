@@ -7,12 +7,12 @@ import type { Step } from '../step/step.ts';
 import type { Ending } from './operation.ts';
 import { LATER_NODES_UNCHANGED, NOTHING_CHANGED, RUN_CHANGED_NOTHING } from '../../../base/no-change.ts';
 
-/** False for a step that only waits, tests or takes a backup. */
+/** Returns false for a step that only waits, tests or takes a backup. */
 export function makesChange(step: Step): boolean {
   return step.impact !== 'none' && !onlyWaits(step) && traitsOf(step).isPrecaution !== true;
 }
 
-/** `changed cp-1, w-1`, as a clause for a closing line. Empty if no step has changed anything. */
+/** Returns a clause such as `changed cp-1, w-1` for a closing line. It is empty if no step has changed anything. */
 export function changedClause(outcomes: readonly StepOutcome[]): readonly string[] {
   const steps = outcomes.flatMap(({ kind, step }) => (kind === 'done' && makesChange(step) ? step : []));
 

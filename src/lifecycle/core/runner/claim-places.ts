@@ -8,7 +8,10 @@ export interface Place {
   readonly mounts?: readonly string[];
 }
 
-/** As `namespace/claim`. A claim that is bound to no node has its data where its pods run, and without a pod it may have data on any. */
+/**
+ * Returns the PVCs that have data there, as `namespace/claim`. A claim that is bound to no node has its data where its pods run, and
+ * without a pod it may have data on any.
+ */
 export function claimsIn(
   place: Place,
   node: string,
@@ -22,13 +25,13 @@ export function claimsIn(
   return [...(claimPaths ?? [])].flatMap(([claim, path]) => (reaches(path, place) && isHere(claim) ? claim : []));
 }
 
-/** True if the pod mounts a part of the place, directly or through a claim. */
+/** Returns true if the pod mounts a part of the place, directly or through a claim. */
 export function usesPlace(pod: PlacedPod, place: Place, load: ClusterLoad): boolean {
   const paths = pod.claims.flatMap((claim) => claimedPaths(pod, claim, load));
   return pod.hostPaths.some(place.has) || paths.some((path) => reaches(path, place));
 }
 
-/** The host paths that the pod mounts through one of its claims. */
+/** Returns the host paths that the pod mounts through one of its claims. */
 export function claimedPaths(pod: PlacedPod, claim: string, { claimPaths }: ClusterLoad): readonly string[] {
   const path = claimPaths?.get(`${pod.namespace}/${claim}`);
   return path ? (pod.claimFolders?.[claim] ?? ['']).map((folder) => cleanPath(path, folder)) : [];

@@ -54,7 +54,7 @@ export async function readStoredLoad({ nodes }: Observation, access: Access): Pr
   return newest?.load;
 }
 
-/** The folders that do not belong to Talos or Kubernetes. Undefined if the node cannot list them. */
+/** Returns the folders that do not belong to Talos or Kubernetes. The result is undefined if the node cannot list them. */
 async function readFolders(name: string, access: Access): Promise<readonly string[] | undefined> {
   try {
     const node = await openNode(name, access);

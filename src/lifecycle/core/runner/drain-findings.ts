@@ -56,7 +56,10 @@ interface Planned {
   readonly isPreview?: boolean | undefined;
 }
 
-/** A plan that disrupts no node, and wipes or unmounts nothing, gets only the advice on replicated storage, and only as a preview. */
+/**
+ * Adds the findings about drains and lost data to a plan. A plan that disrupts no node, and wipes or unmounts nothing, gets only the
+ * advice on replicated storage, and only as a preview.
+ */
 export async function withDrainFindings(
   tools: Pick<StepTools, 'kubernetes' | 'confirmed' | 'reach' | 'gateCommands'>,
   planned: Planned,
@@ -114,7 +117,7 @@ export async function withDrainFindings(
   return withReplicaAdvice(found, load, observation);
 }
 
-/** For when Kubernetes does not answer, which `why` reports. */
+/** Reports the lost data when the Kubernetes API is unreachable. `why` has the findings that say so. */
 async function withStoredData(
   { reach, confirmed }: Pick<StepTools, 'confirmed' | 'reach'>,
   planned: Planned,
@@ -155,7 +158,7 @@ export async function readOverwrittenClaims(
   }
 }
 
-/** The ids of the node's drains, unless a gate's command may change the budgets before them, or the run has a repair to make. */
+/** Returns the ids of the node's drains, unless a gate's command may change the budgets before them, or the run has a repair to make. */
 function certainDrains(
   node: string,
   { steps }: Plan,
@@ -172,7 +175,7 @@ function changesHostname(name: string, { steps }: Plan, observation: Observation
   return steps.some((step) => step.node === name && changes.some((change) => sends(step, change)));
 }
 
-/** The mark is only for `shownActions`. The engine decides again when the node's turn comes. */
+/** Marks a step whose node has no pods that can move. The mark is only for `shownActions`. The engine decides again when the node's turn comes. */
 function markIfUndrained(step: Step, observation: Observation, load: ClusterLoad): Step {
   const node = registeredNode(step.node ?? '', observation);
   if (node === undefined || !isDrained(step, observation) || drainScope(node.name, load).kind !== 'none') return step;

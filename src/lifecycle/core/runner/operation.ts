@@ -29,7 +29,7 @@ import type { HeldEdit } from '../plan/held-edits.ts';
 export interface Operation<Facts = unknown> {
   /** The run's name in the journal, the Lease and cordons: `ichor reboot`. */
   readonly command: string;
-  /** The headline of its plan: `destroy the cluster`. Default: the goals of its steps. */
+  /** The headline of its plan: `destroy the cluster`. The default is the goals of its steps. */
   readonly goal?: string;
   /** The node that the user has named. */
   readonly node?: string;
@@ -54,20 +54,20 @@ export interface Operation<Facts = unknown> {
    */
   readFindings?(deps: RunDeps, plan: Plan, signal: AbortSignal, input: PlanInput): Promise<readonly Finding[]>;
   /**
-   * Like `readFindings`, for files that say nothing of the cluster's state. A plan that only measures drift does not read them.
+   * Works like `readFindings`, for files that say nothing of the cluster's state. A plan that only measures drift does not read them.
    * @deprecated For the runner only. Pass the operation to `cluster.plan` or `cluster.run`.
    */
   checkFiles?(deps: RunDeps, plan: Plan, signal: AbortSignal): Promise<readonly Finding[]>;
   /** Restricts each plan to the steps that `plan/unattended.ts` allows. */
   readonly isUnattended?: true;
   /**
-   * True if another round must be planned after this plan has run.
-   * @deprecated For the runner only. Pass the operation to `cluster.plan` or `cluster.run`.
+   * This is true if another round must be planned after this plan has run. @deprecated For the runner only. Pass the operation to
+   * `cluster.plan` or `cluster.run`.
    */
   goesOn?(plan: Plan): boolean;
   /**
-   * True if a converging operation ends after this plan, because nothing can be observed afterwards.
-   * @deprecated For the runner only. Pass the operation to `cluster.plan` or `cluster.run`.
+   * This is true if a converging operation ends after this plan, because nothing can be observed afterwards. @deprecated For the runner
+   * only. Pass the operation to `cluster.plan` or `cluster.run`.
    */
   endsAfter?(plan: Plan): boolean;
   /** The run gets new secrets in `tools.rotation`. */
@@ -104,13 +104,13 @@ export interface Operation<Facts = unknown> {
    */
   perform?(run: Run<Facts>): Promise<readonly StepOutcome[]>;
   /**
-   * Called after a round in which a step has failed, once its changes are taken back as far as they can be.
-   * @deprecated For the runner only. Pass the operation to `cluster.plan` or `cluster.run`.
+   * This is called after a round in which a step has failed, once its changes are taken back as far as they can be. @deprecated For the
+   * runner only. Pass the operation to `cluster.plan` or `cluster.run`.
    */
   afterFailure?(run: Run<Facts>, outcomes: readonly StepOutcome[]): Promise<void>;
   /**
-   * Produces the run's result. Called only if no step has failed.
-   * @deprecated For the runner only. Pass the operation to `cluster.plan` or `cluster.run`.
+   * Produces the run's result. It is called only if no step has failed. @deprecated For the runner only. Pass the operation to
+   * `cluster.plan` or `cluster.run`.
    */
   end(run: Run<Facts>): Ending | Promise<Ending>;
 }
@@ -135,7 +135,7 @@ export interface RunDeps extends Pick<
   readonly reviewedSends?: PlanInput['reviewedSends'];
   /** The cluster's backups, newest first. */
   readonly listBackups?: ((signal: AbortSignal) => Promise<readonly ListedBackup[]>) | undefined;
-  /** Set by `--prune`: also removes node settings that were never in the cluster file. */
+  /** This is set by `--prune`: also removes node settings that were never in the cluster file. */
   readonly prunes?: boolean | undefined;
   /** The node addresses given with `--at NODE=IP`, by node name. */
   readonly at?: ReadonlyMap<string, string> | undefined;
@@ -160,9 +160,9 @@ export interface RunDeps extends Pick<
     signal: AbortSignal,
     absent?: readonly string[],
   ) => Promise<readonly Condition[]>;
-  /** As `verify`, but only once, and an edit that is not applied counts as no fault. */
+  /** Works like `verify`, but only once, and an edit that is not applied counts as no fault. */
   readonly verifyAsApplied?: (signal: AbortSignal) => Promise<readonly Condition[]>;
-  /** As `verify`, and then runs the cheap health rules. */
+  /** Works like `verify`, and then runs the cheap health rules. */
   readonly assess: (
     known: Planned,
     patience: AssessTimeouts,
@@ -178,17 +178,23 @@ export interface RunRequest {
   readonly commit?: string | undefined;
   /** A plan that was reviewed: it is run exactly like this or not at all. */
   readonly expected?: Plan;
-  /** Called with a plan before approval, at each later upgrade stage, and before prompting for optional consents. Throw to refuse the plan. */
+  /**
+   * This is called with a plan before approval, at each later upgrade stage, and before prompting for optional consents. Throw to refuse
+   * the plan.
+   */
   readonly onPlan?: (plan: Plan, note: string | undefined, observation: Observation) => void;
   /** No plan has the steps of an optional consent before it is given. A library's `onPlan` may throw at steps that `askConsent` would decline. */
   readonly assumesNoConsent?: true;
   /** Prompts for missing consents of one kind; absent in non-interactive runs. */
   readonly askConsent?: (consents: readonly Consent[]) => Promise<boolean>;
-  /** Asked before anything is changed, and again for a plan that goes beyond the approved one. If absent, the run never undoes a newer change. */
+  /**
+   * This is asked before anything is changed, and again for a plan that goes beyond the approved one. If absent, the run never undoes a
+   * newer change.
+   */
   readonly approve?: (plan: Plan) => Promise<boolean>;
   /** Asks whether to keep waiting for stalled machines; absent in non-interactive runs. */
   readonly askToWait?: AskToWait;
-  /** Called right before steps are run, to prepare what they need from outside of the cluster. Rejects when that fails. */
+  /** This is called right before steps are run, to prepare what they need from outside of the cluster. Rejects when that fails. */
   readonly prepare?: (steps: readonly Step[], signal: AbortSignal) => Promise<void>;
   /** Stops the run, but only after it has judged the changes that it has sent and could take back. */
   readonly windDown?: AbortSignal | undefined;
@@ -238,7 +244,7 @@ export interface Ending {
   readonly exit: RunExit;
   readonly message: string;
   readonly hint?: string;
-  /** The suggested next command. Defaults to the one from the steps' outcomes. */
+  /** The suggested next command. It defaults to the one from the steps' outcomes. */
   readonly next?: string;
   /** The applications whose Services ask for their URL to be shown. */
   readonly applications?: readonly Application[];

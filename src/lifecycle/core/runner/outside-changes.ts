@@ -13,7 +13,7 @@ export interface Observations {
   readonly now: Observation;
 }
 
-/** The differences that the step resolves, and that its node did not have at the approval. A change of a list may change the rest of it. */
+/** Returns the differences that the step resolves, and that its node did not have at the approval. A change of a list may change the rest of it. */
 export function newDifferences(step: Step, { approved, now }: Observations): readonly ConfigDifference[] {
   const known = configOf(step, approved)?.differences ?? [];
   const overlap = (difference: ConfigDifference, other: ConfigDifference): boolean =>
@@ -24,7 +24,7 @@ export function newDifferences(step: Step, { approved, now }: Observations): rea
   );
 }
 
-/** True if new differences need no editor: a trial ends, a staged config boots, or a held-back part of the config becomes due. */
+/** Returns true if new differences need no editor: a trial ends, a staged config boots, or a held-back part of the config becomes due. */
 export function configChangesByItself(step: Step, { approved, now }: Observations): boolean {
   const isTrying = [approved, now].some(({ nodes }) =>
     nodes.some((seen) => seen.node === step.node && triesConfig(seen)),
@@ -45,7 +45,10 @@ export function undoesSetting(step: Step, seen: Observations): boolean {
   );
 }
 
-/** True if an approved setting has got a third value. A hidden value may have, so it counts. The caller must know that this run has sent nothing. */
+/**
+ * Returns true if an approved setting has got a third value. A hidden value may have, so it counts. The caller must know that this run has
+ * sent nothing.
+ */
 export function overwritesNewValue(step: Step, seen: Observations): boolean {
   if (!hasChanged(seen, (observation) => configOf(step, observation)?.digest) || configChangesByItself(step, seen))
     return false;
@@ -57,7 +60,7 @@ export function overwritesNewValue(step: Step, seen: Observations): boolean {
   );
 }
 
-/** True if the step sends a config, and its node has staged changes that are newer than the approval. Those change no running setting. */
+/** Returns true if the step sends a config, and its node has staged changes that are newer than the approval. Those change no running setting. */
 export function undoesStaging(step: Step, { approved, now }: Observations, hasBegun: boolean): boolean {
   const [before, after] = [configOf(step, approved), configOf(step, now)];
   if (before === undefined || kindOf(step).sendsConfig === undefined) return false;
@@ -89,7 +92,7 @@ export function undoesAddonChange(step: Step, seen: Observations): boolean {
   );
 }
 
-/** The installed add-on that the step writes. */
+/** Returns the installed add-on that the step writes. */
 export function addonOf(step: Step, { platform }: Observation): AddonObservation | undefined {
   const { addon } = traitsOf(step);
   return (platform && valueOf(platform))?.addons.find(({ name }) => name === addon?.name);

@@ -7,13 +7,13 @@ import type { Step } from '../step/step.ts';
 import { wayBackOf } from '../step/way-back.ts';
 
 export interface RevertChoice {
-  /** The newest first. */
+  /** These changes are reverted, the newest first. */
   readonly reverted: readonly Change[];
-  /** The suspects that stay. `why` follows "since". */
+  /** These suspected changes are not reverted. `why` is a clause that follows "since". */
   readonly kept: readonly { readonly step: Step; readonly why: string }[];
 }
 
-/** For each node that has broken: the step that broke it, and the node's later steps. */
+/** Chooses, for each node that has broken, the step that broke it and the node's later steps. */
 export function chooseForNodes(changes: readonly Change[]): RevertChoice {
   const suspects = changes.flatMap((change, index) => {
     if (change.broke === undefined) return [];
@@ -29,7 +29,7 @@ export function chooseForNodes(changes: readonly Change[]): RevertChoice {
   return choose(changes, new Set(suspects), { takesVersions: true });
 }
 
-/** For a failed pod test: all config changes, if one of them can affect pods at all. */
+/** Chooses all config changes after a failed pod test, if one of them can affect pods at all. */
 export function chooseForCluster(changes: readonly Change[]): RevertChoice {
   const { reverted, kept } = choose(changes, new Set(changes), { takesVersions: false });
 

@@ -27,7 +27,10 @@ import { COMPONENT_FACTS, stateOfComponent } from '../step/components.ts';
 
 const KEY_HINT = 'With `limits.onFailure: revert` in the cluster file, Ichor takes such a change back by itself.';
 
-/** A component may crash only after its step has ended, as a controller does when it becomes the leader. That step then fails after all. */
+/**
+ * Turns late crashes into failed outcomes. A component may crash only after its step has ended, as a controller does when it becomes the
+ * leader. That step then fails after all.
+ */
 export async function withLateBreaks(
   { engine, signal }: Run,
   log: ChangeLog,
@@ -63,7 +66,7 @@ function hasLaterRestart(change: Change, { changes }: ChangeLog): boolean {
     .some(({ step, watch }) => step.node === change.step.node && watch.followed.length > 0);
 }
 
-/** True if the round has seen something broken that worked before it. */
+/** Returns true if the round has seen something broken that worked before it. */
 function hasBreak({ changes }: ChangeLog, outcomes: readonly StepOutcome[]): boolean {
   return changes.some(({ broke }) => broke !== undefined) || failedPodTest(outcomes) !== undefined;
 }
@@ -74,7 +77,7 @@ function failedPodTest(outcomes: readonly StepOutcome[]): StepOutcome | undefine
   );
 }
 
-/** The exit code stays that of the failure. */
+/** Reverts the changes of a failed round. The exit code stays that of the failure. */
 export async function revertRound(
   run: Run,
   log: ChangeLog,
@@ -111,7 +114,7 @@ export async function revertRound(
   return describeResult(failure, { choice, log, results, suspects, followsRun });
 }
 
-/** For a run that is interrupted: what becomes of the changes that only it could have taken back. Undefined if it has none. */
+/** Tells the user of an interrupted run what becomes of the changes that only this run could have reverted. Returns undefined if there are none. */
 export function lostWayBackHint(log: ChangeLog | undefined, { outcomes }: Progress): string | undefined {
   const isBack = ({ step }: Change): boolean =>
     outcomes.some((outcome) => outcome.kind === 'done' && outcome.step.id === revertIdOf(step));
@@ -123,7 +126,7 @@ export function lostWayBackHint(log: ChangeLog | undefined, { outcomes }: Progre
     : `Run the same command again to continue. It cannot take back what this run has changed on ${nodesOf(left)}.`;
 }
 
-/** A fault that fails the pod test whatever the configs are. */
+/** Returns a fault that fails the pod test whatever the configs are. */
 async function whyPodTestMayMislead({ parts, input, signal }: Run): Promise<string | undefined> {
   const nodes = input.observation.nodes.filter(({ reached }) => reached.kind === 'secure').map(({ node }) => node);
   const seen = await parts.observer.observe({ nodes, facts: COMPONENT_FACTS, kubernetes: false }, signal);
@@ -136,7 +139,7 @@ async function whyPodTestMayMislead({ parts, input, signal }: Run): Promise<stri
   return managers.has('down') && !managers.has('sound') ? 'no controller manager runs yet' : undefined;
 }
 
-/** The events reach the journal, so the log outlives the pod that the revert replaces. */
+/** Emits the logs of what has broken. The events reach the journal, so the log outlives the pod that the revert replaces. */
 async function keepEvidence({ parts, signal }: Run, reverted: readonly Change[]): Promise<void> {
   for (const { step, watch, broke } of reverted) {
     const lines = broke === undefined ? [] : await watch.readEvidence(broke, signal);

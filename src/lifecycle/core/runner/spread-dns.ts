@@ -9,11 +9,11 @@ import { traitsOf } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
 import type { Run } from './operation.ts';
 
-/** The new pod's node must pull the image first. */
+/** The wait is this long because the new pod's node must pull the image first. */
 const TIMEOUT_MS = 2 * 60_000;
 const POLL_MS = 1_000;
 
-/** True if the run has taken a node down or has brought one in. */
+/** Returns true if the run has taken a node down or has brought one in. */
 export function mayHaveGatheredDns({ progress }: Run): boolean {
   const steps = progress.outcomes.flatMap(({ kind, step }) => (kind === 'done' ? step : []));
 
@@ -26,7 +26,7 @@ function takesDownOrJoins(step: Step): boolean {
   return takesNodeDown === true || milestone === 'joins';
 }
 
-/** The nodes that the run has stopped and not brought back. Kubernetes may still call them Ready. */
+/** Returns the nodes that the run has stopped and not brought back. Kubernetes may still call them Ready. */
 function stoppedNodes({ progress }: Run): ReadonlySet<string> {
   const stopped = new Set<string>();
   for (const { kind, step } of progress.outcomes) {

@@ -9,7 +9,10 @@ import type { PlanInput } from '../step/draft.ts';
 import { traitsOf } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
 
-/** The settings that the failure quotes, or else all that the steps have sent. Empty for an upgrade, whose image is the suspect. */
+/**
+ * Returns the settings that the failure quotes, or else all that the steps have sent. The result is empty for an upgrade, whose image is
+ * the suspect.
+ */
 export function suspectedSettings(
   { cluster, observation }: PlanInput,
   steps: readonly Step[],

@@ -2,13 +2,13 @@
 import type { Plan } from '../plan/plan.ts';
 
 export interface UndoneChange {
-  /** `node/NAME` or `addon/NAME` */
+  /** This is `node/NAME` or `addon/NAME`. */
   readonly subject: string;
   readonly setting: string;
   readonly title: string;
-  /** Who had applied it: `laptop applied from commit 1a2b3c4d5e6f`. */
+  /** This says who had applied it: `laptop applied from commit 1a2b3c4d5e6f`. */
   readonly origin: string;
-  /** False if the checkout may have changed the setting on purpose. */
+  /** This is false if the checkout may have changed the setting on purpose. */
   readonly isReversal: boolean;
   /** The cluster was observed with this checkout's value. */
   readonly isObserved: boolean;
@@ -16,13 +16,13 @@ export interface UndoneChange {
 
 const MAX_TITLES = 5;
 
-/** The sentence that opens the question for approval. */
+/** Returns the sentence that opens the question for approval. */
 export function undoWarning({ findings }: Pick<Plan, 'findings'>): string | undefined {
   const titles = findings.find(({ rule }) => rule === 'file-behind')?.subject;
   return titles && `You risk undoing changes that this checkout lacks: ${titles}.`;
 }
 
-/** The last line of a run. */
+/** Returns the last line of a run. */
 export function undoneText(undone: readonly UndoneChange[] = []): string | undefined {
   if (undone.length === 0) return undefined;
   const verb = undone.every(({ isReversal, isObserved }) => isReversal && isObserved) ? 'undid' : 'may have undone';

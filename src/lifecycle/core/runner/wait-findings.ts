@@ -12,7 +12,10 @@ import type { Plan } from '../plan/plan.ts';
 import { kindOf } from '../step/step-kind.ts';
 import type { RunDeps } from './operation.ts';
 
-/** The findings stop nothing: the plan has seen the state only once, and its other steps can still be done. */
+/**
+ * Warns of what the plan's steps would wait for. The findings stop nothing: the plan has seen the state only once, and its other steps can
+ * still be done.
+ */
 export async function withWaitFindings(
   { cluster, readCauses, tools }: RunDeps,
   known: Planned,

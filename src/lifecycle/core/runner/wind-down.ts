@@ -10,7 +10,7 @@ import { traitsOf } from '../step/step-kind.ts';
 import type { Run } from './operation.ts';
 
 export class WindDown {
-  /** The run's signal. A request to wind down aborts it as soon as no change awaits its verdict. */
+  /** This is the run's signal. A request to wind down aborts it as soon as no change is still waiting to be tested. */
   readonly signal: AbortSignal;
   readonly #request: AbortSignal | undefined;
   readonly #stop = new AbortController();
@@ -24,7 +24,7 @@ export class WindDown {
     this.#stopIfIdle();
   }
 
-  /** The log of the round in progress. */
+  /** Returns the log of the round in progress. */
   get log(): ChangeLog | undefined {
     return this.#log;
   }

@@ -13,8 +13,8 @@ export function whenRunning({ node }: NodeStep, observation: Observation): Admis
 }
 
 /**
- * Like `whenRunning`, but also admits a booting node, since the step may fix a stuck boot. In any other stage, the step would interrupt the
- * node's work.
+ * Works like `whenRunning`, but also admits a booting node, since the step may fix a stuck boot. In any other stage, the step would
+ * interrupt the node's work.
  */
 export function whenIdle({ node }: NodeStep, observation: Observation): Admission {
   const seen = nodeIn(observation, node);

@@ -32,7 +32,7 @@ export async function openNode(
 export interface ChangeOptions {
   /** Defaults to `secure`, the mode of a configured node. */
   readonly mode?: Mode;
-  /** Set if the call reboots the node or changes its certificates. The connection is then closed, and the next poll reconnects. */
+  /** This is set if the call reboots the node or changes its certificates. The connection is then closed, and the next poll reconnects. */
   readonly goesAway?: boolean;
 }
 

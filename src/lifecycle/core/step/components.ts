@@ -1,4 +1,4 @@
-/** The parts of a node that a change can break, what each one needs, and whether an observation shows it sound. */
+/** Defines the components of a node that a change can break, what each depends on, and whether an observation shows it healthy. */
 import { STATIC_POD_COMPONENTS } from '../../../observe/facts/static-pods.ts';
 import { isVoter } from '../../../observe/facts/node-state.ts';
 import { laggingComponents } from '../../../observe/facts/not-in-effect.ts';
@@ -38,7 +38,7 @@ export type ComponentState =
 const SOUND: ComponentState = { kind: 'sound' };
 const ABSENT: ComponentState = { kind: 'absent' };
 
-/** The components that start anew with the step's config or image, each after those that it needs. */
+/** Returns the components that start anew with the step's config or image, each after those that it needs. */
 export function componentsRestartedBy(step: Step): Texts {
   const { sends = [], upgrades, completesEdit, sharesOutage, followsBoot, needsComponents = [] } = traitsOf(step);
   const bringsChange = sends.length > 0 || upgrades !== undefined || completesEdit === true;
@@ -81,7 +81,7 @@ export function stateOfComponent(node: NodeObservation, component: string): Comp
   return isHealthy ? SOUND : { kind: 'down', why: service.message ?? 'it is not healthy' };
 }
 
-/** Undefined unless all that the component needs is up. It changes when one of those restarts. */
+/** Returns undefined unless all that the component needs is up. It changes when one of those restarts. */
 export function markOfNeeds(node: NodeObservation, component: string): string | undefined {
   const needs = NEEDS[component] ?? [];
   if (needs.some((name) => stateOfComponent(node, name).kind !== 'sound')) return undefined;

@@ -1,4 +1,4 @@
-/** A plan under construction. Collects steps and fills in their ids, reasons and digests. */
+/** Holds a plan under construction. It collects steps, and fills in their ids, reasons and digests. */
 import { optional } from '../../../base/record.ts';
 import { canonicalJson } from '../../../observe/machine-config/digest.ts';
 import { valueOf, type FactName, type NodeObservation, unread } from '../../../observe/facts/observation.ts';
@@ -107,7 +107,7 @@ export function wasPlanned(draft: Draft, id: string): boolean {
   return draft.steps.some((step) => step.id === id);
 }
 
-/** The node's rendered config, or an empty string if there is none. */
+/** Returns the node's rendered config, or an empty string if there is none. */
 export function configOf({ input }: Draft, node: string): string {
   return input.rendered.get(node)?.config ?? '';
 }
@@ -180,7 +180,7 @@ export interface PlanInput {
   /** Observed machines that are not in the file. */
   readonly admitted?: readonly MachineSpec[];
   readonly confirmed?: Confirmed;
-  /** True if the secrets were generated for this run, so no machine can have been in this cluster before. */
+  /** This is true if the secrets were generated for this run, so no machine can have been in this cluster before. */
   readonly hasNewSecrets?: boolean | undefined;
   /** The step ids of the saved plan that this run applies. */
   readonly reviewedSteps?: ReadonlySet<string> | undefined;
@@ -194,7 +194,7 @@ export interface PlanInput {
   readonly chainFindings?: readonly Finding[] | undefined;
   /** The charts of the chain that the plan may install. */
   readonly chainSources?: readonly ChainSource[] | undefined;
-  /** A boot server that shares this run's state has answered. Read only before the disk of a network-first node is wiped. */
+  /** A boot server that shares this run's state has answered. It is read only before the disk of a network-first node is wiped. */
   readonly hasBootServer?: boolean | undefined;
 }
 
@@ -210,7 +210,7 @@ export interface ChainSource {
 export interface NodeDifference {
   readonly node: string;
   readonly differences: readonly ConfigDifference[];
-  /** Why no step resolves these differences. */
+  /** This says why no step resolves these differences. */
   readonly why: string;
   /** The consents that `why` asks for, if they name nodes. */
   readonly confirm?: readonly ConsentToken[];
@@ -226,12 +226,12 @@ export interface NodeDifference {
 
 export type PendingReason = Pick<NodeDifference, 'why' | 'confirm' | 'cost'>;
 
-/** The reason of a change that waits for consents. `word` gets their `--confirm` flag. */
+/** Returns the reason of a change that waits for consents. `word` gets their `--confirm` flag. */
 export function untilConfirmed(confirm: readonly ConsentToken[], word: (flag: string) => string): PendingReason {
   return { why: word(confirmText(confirm)), confirm };
 }
 
-/** The reason of a change that waits for nothing but the consent to this cost. */
+/** Returns the reason of a change that waits for nothing but the consent to this cost. */
 export function untilAccepted(confirm: readonly ConsentToken[], cost: string): PendingReason {
   return { ...untilConfirmed(confirm, (flag) => `${cost}, which needs your consent: ${flag}`), cost };
 }

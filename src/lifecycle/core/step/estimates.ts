@@ -1,6 +1,6 @@
 /**
- * Duration estimates for plans and progress displays, based on operators' measurements (5–10 minutes for machines, Talos and the API; 2–3 for
- * a CNI). They are never used as timeouts.
+ * Has the duration estimates for plans and progress displays, based on operators' measurements (5–10 minutes for machines, Talos and the
+ * API; 2–3 for a CNI). They are never used as timeouts.
  */
 import type { Step } from './step.ts';
 import type { MachineSpec } from '../../../observe/facts/machine-spec.ts';
@@ -15,30 +15,30 @@ export const ESTIMATES_MS = {
   reachMetal: 4 * MINUTE,
   reachVirtual: 1 * MINUTE,
   apply: 5_000,
-  /** Restarting a kubelet or a static pod. */
+  /** This is the time to restart a kubelet or a static pod. */
   restart: 30_000,
-  /** Moving the VIP away, restarting the API server and seeing it stay up. Measured: 195 to 245 s for three. */
+  /** This is the time to move the VIP away, restart the API server and see it stay up. Three took 195 to 245 s. */
   restartApiServer: 65_000,
-  /** Pulling a Kubernetes release's images, on all nodes in parallel. */
+  /** This is the time to pull a Kubernetes release's images, on all nodes in parallel. */
   pullKubernetes: 60_000,
-  /** Pulling the installer, writing the disk, rebooting. A server's firmware takes most of it. */
+  /** This is the time to pull the installer, write the disk and reboot. A server's firmware takes most of it. */
   installMetal: 5 * MINUTE,
   installVirtual: 2 * MINUTE,
   /** The time to stop the pods, boot through the firmware and become Ready. */
   rebootMetal: 6 * MINUTE,
   rebootVirtual: 2 * MINUTE,
-  /** Draining, stopping pods and services. */
+  /** This is the time to drain the node, and to stop its pods and services. */
   shutdown: 2 * MINUTE,
-  /** Draining, pulling the installer, writing the other boot entry, rebooting, being Ready again. */
+  /** This is the time to drain, pull the installer, write the other boot entry, reboot and become Ready. */
   upgradeMetal: 8 * MINUTE,
   upgradeVirtual: 4 * MINUTE,
-  /** Pulling etcd's image and electing a leader. */
+  /** This is the time to pull etcd's image and elect a leader. */
   bootstrap: 30_000,
-  /** Joining as a learner and being promoted; promotion is tried every 15 s. */
+  /** This is the time to join as a learner and be promoted. Promotion is tried every 15 s. */
   joinEtcd: 45_000,
   kubernetesApi: 90_000,
   nodeReady: 60_000,
-  /** Pulling images on every node, starting the agents, then starting CoreDNS. */
+  /** This is the time to pull images on every node, start the agents, and then start CoreDNS. */
   installAddon: 150_000,
   applyObjects: 10_000,
   removeAddon: 30_000,
@@ -47,11 +47,11 @@ export const ESTIMATES_MS = {
   /** The time to partition, format and mount a volume. */
   volumeReady: 10_000,
   remakeVolume: 30_000,
-  /** Draining, resetting, rebooting, pulling images again and rejoining etcd. */
+  /** This is the time to drain, reset, reboot, pull the images again and rejoin etcd. */
   relayout: 6 * MINUTE,
 } as const;
 
-/** The nodes for whose return the steps wait, which takes as long as somebody needs to bring them back. */
+/** Returns the nodes for whose return the steps wait, which takes as long as somebody needs to bring them back. */
 export function awaitedNodes(steps: readonly Step[]): readonly string[] {
   return steps.filter(isOpenEnded).flatMap(({ node }) => node ?? []);
 }
@@ -60,7 +60,7 @@ function isOpenEnded({ args }: Step): boolean {
   return args['isOpenEnded'] === true;
 }
 
-/** The duration of the longest dependency chain, without an open-ended wait and what follows it. `steps` must be in dependency order. */
+/** Returns the duration of the longest dependency chain, without an open-ended wait and what follows it. `steps` must be in dependency order. */
 export function criticalPathMs(steps: readonly Step[]): number {
   const endOf = new Map<string, number>();
   const open = new Set<string>();

@@ -10,7 +10,7 @@ export function findingAboutNode(
   return { ...remark, node: node.name, ...(where === undefined ? {} : { where }) };
 }
 
-/** The nodes that get no steps because of an error finding, such as a foreign machine, a wrong identity or a config that would break them. */
+/** Returns the nodes that get no steps because of an error finding, such as a foreign machine, a wrong identity or a config that would break them. */
 export function barredNodes(findings: readonly Finding[]): ReadonlySet<string> {
   return new Set(
     findings.flatMap((finding) => (finding.severity === 'error' && finding.node !== undefined ? [finding.node] : [])),

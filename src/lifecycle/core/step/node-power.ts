@@ -63,7 +63,10 @@ export function rebootModeOf({ rebootMode, reach }: StepContext, node: string): 
   return rebootMode ?? reach.machines().find(({ name }) => name === node)?.rebootMode ?? 'default';
 }
 
-/** In a container Talos refuses Reboot and Shutdown. It accepts Reset but only stops, without wiping or leaving etcd. */
+/**
+ * Asks the user to perform the action. In a container Talos refuses Reboot and Shutdown. It accepts Reset but only stops, without wiping
+ * or leaving etcd.
+ */
 async function askPerson(node: OpenNode, context: StepContext, request: PowerRequest): Promise<ActionOutcome> {
   const { name, session, options } = node;
   if (request.kind === 'reboot')

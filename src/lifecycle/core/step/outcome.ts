@@ -4,13 +4,13 @@ import type { Texts } from './step.ts';
 /** All fields are optional; `outcomeOf` fills in defaults. Omit the node's name, so that nodes with equal outcomes share a line. */
 export interface Outcome {
   /**
-   * Short imperative phrases, in the order in which they happen: `['drain', 'upgrade', 'reboot']`. Empty for a step that only waits or
-   * prepares. Default: `describe` without the node's name; nothing for a step without an action.
+   * Short imperative phrases, in the order in which they happen: `['drain', 'upgrade', 'reboot']`. It is empty for a step that only waits
+   * or prepares. The default is `describe` without the node's name; nothing for a step without an action.
    */
   readonly does?: Texts;
   /**
-   * Selects the line's marker: `+`, `~`, `^` or `-`. Defaults to `remove` if the node leaves the cluster, `upgrade` for that impact, and
-   * otherwise `change`.
+   * Selects the line's marker: `+`, `~`, `^` or `-`. It defaults to `remove` if the node leaves the cluster, `upgrade` for that impact,
+   * and otherwise `change`.
    */
   readonly change?: 'add' | 'change' | 'upgrade' | 'remove';
   /** Text for the plan's headline: `upgrade Talos v1.13.9 -> v1.14.1`. Equal goals are printed once, with `NODES` replaced by their nodes. */
@@ -27,7 +27,7 @@ export interface Outcome {
   readonly detail?: string | undefined;
   /** Shows the outcome on the cluster's line, although the step runs on a node. */
   readonly isOfCluster?: boolean;
-  /** The data that is lost. Defaults to the `destroys` trait. */
+  /** The data that is lost. It defaults to the `destroys` trait. */
   readonly erases?: Texts | undefined;
   /** A disk that is overwritten although nothing was recognised on it. It needs no consent, and is listed with the erased data. */
   readonly overwrites?: string | undefined;

@@ -5,7 +5,7 @@ import type { ProbeSetting } from '../../../health/pod-probe/pods.ts';
 import { valueOf, type KubernetesNodeObservation, type Observation } from '../../../observe/facts/observation.ts';
 import type { StepContext } from './step-context.ts';
 
-/** Undefined while no API server answers. */
+/** Returns undefined while no API server answers. */
 export function probeSetting(context: StepContext): ProbeSetting | undefined {
   const { cluster, clock, signal, report } = context;
   const server = context.kubernetes?.()?.objects;
@@ -15,7 +15,7 @@ export function probeSetting(context: StepContext): ProbeSetting | undefined {
   return server && { name, image: podImages(cluster).test, server, clock, signal, onLeftover };
 }
 
-/** The Nodes that can run a pod. `machine` is the name in the cluster file. */
+/** Returns the Nodes that can run a pod. `machine` is the name in the cluster file. */
 export function readyNodes({
   nodes,
 }: Observation): readonly (KubernetesNodeObservation & { readonly machine: string })[] {

@@ -13,23 +13,26 @@ import { ETCD } from '../../../talos/settings/rows/control-plane.ts';
 import { lacksOnlyKubernetes } from '../../../observe/facts/holds.ts';
 import type { Cluster } from '../../../spec/model.ts';
 
-/** True if the node is in a stage in which Talos accepts a config. That includes `booting`, where a node stays if its services cannot start. */
+/**
+ * Returns true if the node is in a stage in which Talos accepts a config. That includes `booting`, where a node stays if its services
+ * cannot start.
+ */
 export function acceptsConfigChanges({ facts }: NodeObservation): boolean {
   return ['running', 'booting'].includes(valueOf(facts.stage)?.stage ?? '');
 }
 
-/** True if etcd gave Ichor no answer, but still passes Talos' own health check. That shows no fault to repair. */
+/** Returns true if etcd gave Ichor no answer, but still passes Talos' own health check. That shows no fault to repair. */
 function isEtcdSlow({ facts }: NodeObservation): boolean {
   const service = valueOf(facts.services)?.find(({ id }) => id === 'etcd');
   return valueOf(facts.etcd)?.kind === 'silent' && service?.state === 'Running' && service.health === 'healthy';
 }
 
-/** True if the node answers, and its etcd runs but does not vote. */
+/** Returns true if the node answers, and its etcd runs but does not vote. */
 export function hasFailingEtcd(observed: NodeObservation): boolean {
   return hasEtcd(observed) && !isVoter(observed) && !isEtcdSlow(observed);
 }
 
-/** True if this difference may be causing a fault on the node. */
+/** Returns true if this difference may be causing a fault on the node. */
 export function mayRepair(observed: NodeObservation, difference: ConfigDifference): boolean {
   const { effect } = difference;
   const { stage, mayFallBack } = observed.facts;
@@ -47,8 +50,9 @@ export function mayRepair(observed: NodeObservation, difference: ConfigDifferenc
 }
 
 /**
- * True if the difference is sent as a repair. While only the Kubernetes API is missing, Ichor does not guess which setting is at fault, and sends
- * them all. A worker's reboot still waits: it could not be drained, its pods would not return, and it cannot bring the API back.
+ * Returns true if the difference is sent as a repair. While only the Kubernetes API is missing, Ichor does not guess which setting is at
+ * fault, and sends them all. A worker's reboot still waits: it could not be drained, its pods would not return, and it cannot bring the
+ * API back.
  */
 export function isSentAsRepair(
   { cluster, observation }: { readonly cluster: Cluster; readonly observation: Observation },
@@ -78,7 +82,7 @@ export function isRepairOf(step: Step, observation: Observation): boolean {
   );
 }
 
-/** True if Kubernetes accepts writes, which cordons, evictions and the Lease need. */
+/** Returns true if Kubernetes accepts writes, which cordons, evictions and the Lease need. */
 export function clusterAcceptsWrites(observation: Observation): boolean {
   return observation.kubernetes.kind === 'read' && etcdAlarms(observation).length === 0;
 }

@@ -14,7 +14,10 @@ import { HEALTHY_MOMENT_MS } from '../../../observe/symptoms/services.ts';
 /** The facts that `judgeRestarts` needs. */
 export const RESTART_FACTS: readonly FactName[] = ['notInEffect', 'starts', 'apiServer', 'services'];
 
-/** How long a component must stay up: an API server may exit just after passing `/readyz`, and Talos restarts a failed service after 5 s. */
+/**
+ * This says how long a component must stay up: an API server may exit just after passing `/readyz`, and Talos restarts a failed service
+ * after 5 s.
+ */
 const STEADY_MS = 6_000;
 /** The kubelet is healthy before it starts its container manager, which may refuse a setting. This covers two more health checks. */
 const KUBELET_STEADY_MS = 10_000;
@@ -30,7 +33,7 @@ export interface Restarts {
   readonly evidence: string;
 }
 
-/** Done when all components run stably with the current config. The evidence lists only observed restarts. */
+/** Judges the step done when all components run stably with the current config. The evidence lists only observed restarts. */
 export function judgeRestarts(node: NodeObservation, { components, before, evidence }: Restarts): Judgement {
   const { notInEffect, apiServer, starts, services } = node.facts;
   if (notInEffect.kind === 'unread')

@@ -1,6 +1,6 @@
 /**
- * The step that takes one change back on one node. No plan has it: the runner makes it after a failure, and the engine guards it like any other.
- * It counts as a repair, so it needs neither the Lease nor the Kubernetes API.
+ * Defines the step that reverts one change on one node. No plan has it: the runner makes it after a failure, and the engine guards it like
+ * any other. It counts as a repair, so it needs neither the Lease nor the Kubernetes API.
  */
 import { hasRebooted } from '../../../observe/facts/boot-id.ts';
 import { monotonicTime, nodeIn, valueOf, type Observation } from '../../../observe/facts/observation.ts';
@@ -36,13 +36,13 @@ export interface Revert {
   readonly former: string;
   /** The config that the step has left. If it is unknown, the node's current config is used. */
   readonly left: string | undefined;
-  /** The components that must be sound again. */
+  /** These components must be healthy again. */
   readonly components: Texts;
   /** The node has carried pods since the step, so a reboot drains it if Kubernetes allows. */
   readonly drains: boolean;
 }
 
-/** How long Talos' controllers may take to begin restarting the affected services. */
+/** This says how long Talos' controllers may take to begin restarting the affected services. */
 const CONTROLLER_DELAY_MS = 2_000;
 
 export function revertIdOf({ id }: Step): string {
@@ -165,7 +165,7 @@ async function run(revert: Revert, context: StepContext, node: OpenNode): Promis
   return rollBack === undefined ? sendPower(node, context, { kind: 'reboot' }) : rollBack();
 }
 
-/** The running config without the step's changes. What anybody has changed since then stays. */
+/** Returns the running config without the step's changes. What anybody has changed since then stays. */
 async function formerConfigFor({ former, left }: Revert, node: OpenNode): Promise<string> {
   const running = await readRunningConfig(node);
   if (left === undefined || canonicalConfig(left) === canonicalConfig(running)) return former;

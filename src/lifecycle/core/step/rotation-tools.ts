@@ -1,4 +1,4 @@
-/** The extra tools for rotation steps: the secrets and the bundle file. */
+/** Defines the extra tools for rotation steps: the secrets and the bundle file. */
 import { IchorError } from '../../../base/errors.ts';
 import type { Random } from '../../../base/system.ts';
 import type { KubernetesConnector } from '../../../kubernetes/port.ts';
@@ -10,7 +10,7 @@ export interface Rotation {
   readonly changes: readonly SecretChange[];
   /** The bundle's path, as the cluster file has it. */
   readonly file: string;
-  /** The path of the encrypted copy saved with each write. Undefined for a plain-text bundle without `backup.recipients`. */
+  /** The path of the encrypted copy saved with each write. It is undefined for a plain-text bundle without `backup.recipients`. */
   readonly copy: string | undefined;
   /** An earlier run has stored the new secrets. */
   readonly isResumed: boolean;

@@ -11,7 +11,7 @@ import {
 import type { OpenNode } from './change-node.ts';
 import { NOTHING_CHANGED } from '../../../base/no-change.ts';
 
-/** The returned config holds the cluster's keys, so it must never leave the calling action. */
+/** Reads the node's running config. The returned config holds the cluster's keys, so it must never leave the calling action. */
 export async function readRunningConfig({ name, session, options }: OpenNode): Promise<string> {
   const running = await readActiveMachineConfig(session, options);
   if (running === undefined) throw new IchorError('failed', `${name} has no active config`);
@@ -19,8 +19,8 @@ export async function readRunningConfig({ name, session, options }: OpenNode): P
 }
 
 /**
- * A `staged` config takes effect at the next boot and affects nothing running. It is marked as Ichor's, unless it builds on what somebody else has
- * staged. `prepare` runs after the dry run passes.
+ * Sends a config to the node. A `staged` config takes effect at the next boot and affects nothing running. It is marked as Ichor's, unless
+ * it builds on what somebody else has staged. `prepare` runs after the dry run passes.
  */
 export async function sendConfig(
   node: OpenNode,

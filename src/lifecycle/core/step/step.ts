@@ -1,4 +1,4 @@
-/** A step of a plan, as versioned JSON that can be printed, stored and reviewed. Its behaviour is defined by its kind, in a `steps/` folder. */
+/** A step of a plan is versioned JSON that can be printed, stored and reviewed. Its behaviour is defined by its kind, in a `steps/` folder. */
 
 /** The disturbance that the step causes, from least to most. It gives the step its default traits. */
 export type Impact =
@@ -14,10 +14,10 @@ export type Impact =
 
 export interface Step<Args extends StepArguments = StepArguments> {
   readonly v: 1;
-  /** Stable for the same work on the same node: `apply-config/cp-1`. */
+  /** This is stable for the same work on the same node: `apply-config/cp-1`. */
   readonly id: string;
   readonly kind: string;
-  /** Absent for steps about the whole cluster. */
+  /** This is absent for steps about the whole cluster. */
   readonly node?: string;
   readonly args: Readonly<Args>;
   readonly reason: StepReason;

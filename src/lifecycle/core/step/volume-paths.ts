@@ -62,7 +62,7 @@ export function pathMatcher(
   };
 }
 
-/** The volume with the closest mount point above `path`. Other writable paths, such as /opt, are overlays on EPHEMERAL. */
+/** Returns the volume with the closest mount point above `path`. Other writable paths, such as /opt, are overlays on EPHEMERAL. */
 export function volumeAt(path: string, volumes: readonly ObservedVolume[]): ObservedVolume | undefined {
   if (path.startsWith('/dev/'))
     return volumes.find(({ id, location }) => path === location || path === `/dev/disk/by-partlabel/${id}`);

@@ -12,7 +12,7 @@ export type WayBack =
   | { readonly kind: 'version' }
   /** Neither this step nor an earlier one on its node is taken back. `why` follows "since". */
   | { readonly kind: 'none'; readonly why: string }
-  /** The step sends no config, or has a way back of its own. */
+  /** The step sends no config, or reverts its own change. */
   | { readonly kind: 'unconcerned' };
 
 export function revertsOnFailure({ limits }: Pick<Cluster, 'limits'>): boolean {
@@ -44,12 +44,12 @@ function whyNoWayBack(step: Step): string | undefined {
   return isNewMinor ? 'a new minor of Kubernetes may store what the former one cannot read' : undefined;
 }
 
-/** False if either text is no version. */
+/** Returns false if either text is no version. */
 export function isSameMinor(left: string, right: string): boolean {
   return [left, right].every((text) => tryParseVersion(text) !== undefined) && minorOf(left) === minorOf(right);
 }
 
-/** Thrown by an action that has itself seen something fail which worked before this run's change. */
+/** An action throws this if it has itself seen something fail that worked before this run's change. */
 export class BrokenError extends IchorError {
   constructor(message: string, options: IchorErrorOptions) {
     super('failed', message, options);

@@ -28,7 +28,7 @@ export function isWipe(step: Step): boolean {
   return wipes !== undefined || erasesEphemeral === true;
 }
 
-/** A broken disk keeps replicated volumes degraded, so its own wipe does not wait for them. */
+/** Returns the test of which storage gates a step skips. A broken disk keeps replicated volumes degraded, so its own wipe does not wait for them. */
 export function storageSkippedBefore(step: Step, confirmed: Confirmed): (gate: string) => boolean {
   return (gate) => skippedGates(confirmed)(gate) || (gate === REPLICA_GATE && wipeMarksOf(step).wipesBrokenDisk);
 }

@@ -111,12 +111,12 @@ function configuredVip(deviceOrVlan: PlainMap): string | undefined {
   return asText(valueAt(deviceOrVlan['vip'], 'ip')) || undefined;
 }
 
-/** False if talhelper renders at most an alias and a VIP. An entry under `links` would add a LinkConfig, which turns default DHCP off. */
+/** Returns false if talhelper renders at most an alias and a VIP. An entry under `links` would add a LinkConfig, which turns default DHCP off. */
 function configuresLink(device: Device): boolean {
   return linkDocuments([device]).some(({ kind }) => disablesDefaultDhcp(String(kind)));
 }
 
-/** For a node that gets its address from default DHCP, the platform or a patch. Only the cluster's VIP becomes a key. */
+/** Converts the network of a node that gets its address from default DHCP, the platform or a patch. Only the cluster's VIP becomes a key. */
 function unmanagedDraft(devices: readonly Device[], address: unknown, clusterVip: string | undefined): NetworkDraft {
   const documents = linkDocuments(devices);
   const first = documents.find(({ kind }) => kind === 'Layer2VIPConfig');
@@ -142,7 +142,7 @@ function legacyDevices(interfaces: unknown): readonly Device[] {
 }
 
 interface LinkContext {
-  /** True from Talos 1.12 on, where each link is a config document of its own. */
+  /** This is true from Talos 1.12 on, where each link is a config document of its own. */
   readonly usesDocuments: boolean;
   /** The node's address. */
   readonly address: string;
@@ -150,7 +150,7 @@ interface LinkContext {
   readonly primary: Device;
   /** The cluster's VIP, if this node is a control plane. */
   readonly clusterVip: string | undefined;
-  /** True if the node has no other device. */
+  /** This is true if the node has no other device. */
   readonly isAlone: boolean;
 }
 
@@ -209,7 +209,7 @@ function linkEntries(device: Device, context: LinkContext): readonly PlainMap[] 
   return [withoutUnsetKeys({ ...linkIdentity, ...found, ...body })];
 }
 
-/** The selector of talhelper's `LinkAliasConfig`. The primary card uses the `mac` placeholder, so that a class can share the entry. */
+/** Returns the selector of talhelper's `LinkAliasConfig`. The primary card uses the `mac` placeholder, so that a class can share the entry. */
 function importedSelector(device: Device, isPrimary: boolean): PlainMap | undefined {
   const [alias] = aliasDocuments(device);
   if (alias === undefined) return undefined;
@@ -293,7 +293,7 @@ function dhcpOverride(
   return wants === isDefault ? undefined : wants;
 }
 
-/** The gateway of the first route, if that is the only default route and has no other settings. */
+/** Returns the gateway of the first route, if that is the only default route and has no other settings. */
 function plainGateway({ value }: Device): string | undefined {
   const [first, ...others] = recordList(value['routes']);
   if (first === undefined || !isDefaultRoute(first) || others.some(isDefaultRoute)) return undefined;
@@ -314,7 +314,7 @@ function documentVlan(parent: string, vlan: PlainMap): PlainMap {
   });
 }
 
-/** v1alpha1 keys that are passed through unchanged before Talos 1.12. */
+/** Returns the v1alpha1 keys that are passed through unchanged before Talos 1.12. */
 function legacyPassThroughKeys(value: PlainMap): PlainMap {
   const { dhcpOptions, wireguard, dummy, ignore } = value;
   return { dhcpOptions, wireguard, dummy, ignore };

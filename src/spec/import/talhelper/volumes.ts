@@ -80,7 +80,7 @@ const UNITS = [
   ['MB', 10n ** 6n],
 ] as const;
 
-/** True if rendering would write the size the same way: in the largest unit that divides it. */
+/** Returns true if rendering would write the size the same way: in the largest unit that divides it. */
 function isCanonicalSize(written: unknown): boolean {
   if (written === undefined) return true;
   const bytes = parseSize(asText(written) ?? '');
