@@ -6,7 +6,7 @@ import { noteManifestsDue } from '../../../kubernetes/due-manifests.ts';
 import { whyChangeMustWait, whyClusterNotReady } from '../../../observe/facts/holds.ts';
 import { STATIC_POD_COMPONENTS } from '../../../observe/facts/kubernetes-components.ts';
 import { isEndpointChange, isIssuerChange, missingEndpoint } from '../../../observe/facts/new-endpoint.ts';
-import { rolloutGroupsOf, nodesInRolloutOrder } from '../../../observe/facts/node-turns.ts';
+import { nodesInRolloutOrder } from '../../../observe/facts/node-turns.ts';
 import {
   monotonicTime,
   nodeIn,
@@ -24,7 +24,7 @@ import { deadNodesLeftOut, isSafeBesideDeadNode } from '../dead-nodes.ts';
 import { nodeImageDrift } from '../../core/plan/image-drift.ts';
 import { isInstallerSetting } from '../installer-settings.ts';
 import { changeText, isSendable, isRegistrationOnlyTaint } from '../config-differences.ts';
-import { factDigests, plannedStepIds, type Draft, type Sketch } from '../../core/step/draft.ts';
+import { factDigests, type Draft, type Sketch } from '../../core/step/draft.ts';
 import { ESTIMATES_MS } from '../../core/step/estimates.ts';
 import { checkSettingsInEffect } from '../../core/step/read-backs.ts';
 import { isRepair, acceptsConfigChanges, isSentAsRepair } from '../../core/step/repairs.ts';
@@ -59,6 +59,7 @@ import { INSTALL_KERNEL_ARGUMENTS } from '../../../talos/settings/rows/storage.t
 import { correctedImages } from '../corrected-images.ts';
 import { repairsApart } from '../lasting-changes.ts';
 import { moveVipAway } from '../move-vip.ts';
+import { RolloutOrder } from '../rollout-order.ts';
 
 export type ChangeStep = NodeStep<
   ConfigChanges & {
@@ -193,42 +194,6 @@ function differencesToSend(
     ...changesWithoutReboot(observed, (difference) => mayChangeManifests(draft, difference)),
     ...correctedImages(draft, observed),
   ].filter((difference) => isSafeNow(difference) && !isLeftOut(difference));
-}
-
-/** Remembers the changes that are planned so far, and says which of them the next node waits for. */
-class RolloutOrder {
-  readonly #draft: Draft;
-  readonly #canary: string | undefined;
-  readonly #waveOf: (node: string) => number;
-  readonly #stepsByWave = new Map<number, readonly string[]>();
-  /** The latest change for which every later node waits. */
-  #lastSolitaryStep: string | undefined;
-
-  constructor(draft: Draft) {
-    const { cluster, observation } = draft.input;
-
-    this.#draft = draft;
-    this.#canary = cluster.limits.canary;
-    this.#waveOf = rolloutGroupsOf(cluster, observation);
-  }
-
-  /** A node waits for the last solitary change, or without one for the canary to be Ready. It also waits for the whole wave before its own. */
-  predecessors({ name }: NodeSpec, serviceWaits: readonly string[]): readonly string[] {
-    const canaryReady = this.#canary === undefined || name === this.#canary ? [] : [`node-ready/${this.#canary}`];
-    const leader = this.#lastSolitaryStep === undefined ? canaryReady : [this.#lastSolitaryStep];
-    const earlierWave = [...this.#stepsByWave].findLast(([wave]) => wave < this.#waveOf(name))?.[1] ?? [];
-
-    return [...new Set([...plannedStepIds(this.#draft, [...leader, ...serviceWaits]), ...earlierWave])];
-  }
-
-  /** The change of a control plane or of the canary is always solitary. */
-  add({ name, role }: NodeSpec, { goesAlone }: { readonly goesAlone: boolean }): void {
-    const id = `change-config/${name}`;
-    const wave = this.#waveOf(name);
-
-    this.#stepsByWave.set(wave, [...(this.#stepsByWave.get(wave) ?? []), id]);
-    if (goesAlone || role === 'controlplane' || name === this.#canary) this.#lastSolitaryStep = id;
-  }
 }
 
 interface PendingChange {
