@@ -179,7 +179,7 @@ export class NodeClearing {
     const storage = asksStorage
       ? await readGatedStorage(objects, { skips: skipsStorage, now: observation.at, signal })
       : undefined;
-    if (storage?.longhorn !== undefined) this.wipeGate.adviseCures(storage.longhorn);
+    this.wipeGate.replicas.adviseCures(storage);
     const closed = storage && whyGateIsClosed(storage);
     if (closed !== undefined) return `${closed}${cordonsText(observation)}`;
     return tools.confirmed.has(SKIP_GATES) ? undefined : tools.gates?.({ node, when, skips }, signal);

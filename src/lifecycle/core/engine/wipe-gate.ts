@@ -9,7 +9,6 @@ import { nodeObjectName, wipedReplicaMatcher } from '../step/volume-paths.ts';
 import { wipeMarksOf } from '../step/wipes.ts';
 import type { Engine } from './engine.ts';
 import { createWait, type Wait } from './step-wait.ts';
-import type { Longhorn } from '../../../kubernetes/drain/longhorn.ts';
 
 interface GateDeps extends Pick<Engine, 'tools' | 'observer'> {
   readonly step: Step;
@@ -40,10 +39,6 @@ export class WipeGate {
 
     const hint = await this.replicas.brokenDiskHint(signal);
     return hint === undefined ? wait : { ...wait, hint };
-  }
-
-  adviseCures(longhorn: Longhorn): void {
-    this.replicas.adviseCures({ longhorn });
   }
 
   /** Also waits while the storage cannot be read. */

@@ -1,9 +1,16 @@
-/** Finds the claims, host folders and Longhorn replicas whose data a step destroys or unmounts. */
+/** Finds the claims, host folders and storage replicas whose data a step destroys or unmounts. */
 import { optional } from '../../../base/record.ts';
 import { shellWord } from '../../../base/shell-word.ts';
 import { VOLUME_BACKUP_PLACES } from '../../../catalog/features/volume-backup.ts';
 import { mountPathOf } from '../../../images/disks/volume-documents.ts';
-import { losingLastReplica } from '../../../kubernetes/drain/longhorn.ts';
+import {
+  AWAITED_REPLICAS,
+  LAST_REPLICA,
+  lastReplicas,
+  MORE_REPLICAS,
+  REPLICA_NAMESPACE,
+  wipedReplicasFinding,
+} from '../../../health/longhorn/lost-replicas.ts';
 import { podName } from '../../../kubernetes/drain/pods.ts';
 import { claimsOn, type ClusterLoad } from '../../../kubernetes/drain/preview.ts';
 import { registeredNode } from '../../../observe/facts/kubernetes-nodes.ts';
@@ -228,7 +235,7 @@ function keepHint(
   return `${backup === 'none' ? 'Ichor has no backup of them. ' : ''}${copyHint(name, paths, observation)}`;
 }
 
-/** The claims, host folders and last Longhorn replicas that the node loses with EPHEMERAL. A claim without a known path counts. */
+/** Returns the claims, host folders and last replicas that the node loses with EPHEMERAL. A claim without a known path counts. */
 export function dataOnEphemeral(name: string, load: ClusterLoad, observation: Observation): readonly string[] {
   const node = nodeObjectName(name, observation);
   const isWiped = pathMatcher({ volumes: ['EPHEMERAL'], disks: [] }, nodeIn(observation, name)?.facts);
@@ -240,7 +247,7 @@ export function dataOnEphemeral(name: string, load: ClusterLoad, observation: Ob
   return [...claims, ...hostPathUsers(node, load, isWiped).keys(), ...replicas];
 }
 
-/** Names Longhorn's disks that the step wipes, each with the Talos volume on which it lies. */
+/** Names the disks with replicas that the step wipes, each with the Talos volume on which it lies. */
 function replicaPlaceFindings(
   step: Step,
   { replicaPlaces = [] }: ClusterLoad,
@@ -252,9 +259,8 @@ function replicaPlaceFindings(
     const volume = volumeAt(path, (facts && valueOf(facts.volumes)) ?? []);
     return volume === undefined ? path : `${path}, on ${volume.id}`;
   });
-  if (places.length === 0) return [];
-  const message = `${node}: Longhorn keeps its replicas in ${places.join(', and in ')}, and they are wiped`;
-  return [{ ...byRule('replicas-wiped'), message, node }];
+
+  return places.length === 0 ? [] : [wipedReplicasFinding(node, places)];
 }
 
 /** Reports the host folders that are lost, with the pods that use them directly or through a volume that is bound to no node. */
@@ -269,7 +275,7 @@ function hostPathFindings({ name, has, fate }: Loss, load: ClusterLoad, observat
 }
 
 /** The host folders of their pods hold replicas and PVCs, which are reported by themselves. */
-const STORAGE_NAMESPACES: readonly string[] = ['longhorn-system', VOLUME_BACKUP_PLACES.namespace];
+const STORAGE_NAMESPACES: readonly string[] = [REPLICA_NAMESPACE, VOLUME_BACKUP_PLACES.namespace];
 
 function hostPathUsers(
   node: string,
@@ -316,20 +322,6 @@ function copyHint(node: string, paths: readonly string[], observation: Observati
     nodeIn(observation, node)?.reached.kind === 'secure' ? 'copy it first' : 'start the node and copy it first';
   const lead = `An etcd backup does not hold this data. To keep it, ${first} (docs/guide/first-volume.md puts it back):`;
   return [lead, ...commands].join('\n    ');
-}
-
-const LAST_REPLICA = 'these Longhorn volumes lose their last complete replica';
-const AWAITED_REPLICAS = 'The run waits before this wipe until they have a replica on another disk.';
-const MORE_REPLICAS =
-  'Give these volumes a replica on another node first, or back them up with Longhorn. Ichor knows nothing of its backups.';
-
-/** The volumes that lose all replicas which the earlier wipes have left. */
-function lastReplicas(
-  { replicated = [] }: ClusterLoad,
-  isLost: ReplicaMatcher,
-  gone: readonly ReplicaMatcher[] = [],
-): readonly string[] {
-  return losingLastReplica(replicated, isLost, gone).map(({ name }) => name);
 }
 
 function volumeWarningFactory(

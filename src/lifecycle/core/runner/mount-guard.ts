@@ -20,6 +20,7 @@ import { isBelowMountOf, nodeObjectName, pathMatcher } from '../step/volume-path
 import { claimsIn, usesPlace, type Place } from './claim-places.ts';
 import { readConfiguredMounts } from './configured-mounts.ts';
 import { placeFindings } from './lost-claims.ts';
+import { replicasIn } from '../../../health/longhorn/lost-replicas.ts';
 
 type Access = Pick<StepContext, 'cluster' | 'kubernetes' | 'reach' | 'observation' | 'signal'>;
 
@@ -187,11 +188,10 @@ function useIn(load: ClusterLoad, node: string, place: Place): Pick<MountUse, 'o
   const isThere = place.has;
   const claims = claimsIn(place, node, load);
   const pods = load.pods.filter((pod) => pod.node === node && usesPlace(pod, place, load));
-  const replicated = (load.replicated ?? []).flatMap(({ name, replicas }) =>
-    replicas
-      .filter((replica) => replica.node === node && isThere(replica.path))
-      .map(({ isRunning }) => ({ name: `the Longhorn volume ${name}`, isRunning, isEnding: false })),
-  );
+  const replicated = replicasIn(load, (replica) => replica.node === node && isThere(replica.path)).map((replica) => ({
+    ...replica,
+    isEnding: false,
+  }));
   return {
     owners: [
       ...claims,
