@@ -247,7 +247,7 @@ async function finishRun(run: Run, work: ConvergeWork, wasHealthy = true): Promi
   const unhealthy = isWhole ? unhealthyEnding(failedCheck, health.causes, plan) : undefined;
   if (unhealthy !== undefined) return withOpenConsents(unhealthy, plan);
 
-  const caused = findCausedFault(run, health);
+  const caused = findCausedFault(run, { causes: health.causes, evidence: health.evidence });
   if (caused !== undefined) return causedEnding(caused);
 
   progress.plan = await awaitEffects(run);
@@ -382,8 +382,10 @@ function pendingEnding(plan: Plan, cluster: Cluster): Ending | undefined {
   const differences = pendingDifferences(plan);
   if (differences.length > 0) {
     const names = [...new Set(differences.map((difference) => difference.node))];
-    const written = differences.flatMap((own) => own.differences.flatMap((one) => asWritten(cluster, own.node, one)));
-    const settings = new Set(differences.flatMap((one) => one.differences.map(notInEffectText)));
+    const written = differences.flatMap((own) =>
+      own.differences.flatMap((difference) => asWritten(cluster, own.node, difference)),
+    );
+    const settings = new Set(differences.flatMap((group) => group.differences.map(notInEffectText)));
     return {
       exit: ERROR_CODES['changes-pending'].exit,
       message: differences.every(({ isNotInEffect }) => isNotInEffect)

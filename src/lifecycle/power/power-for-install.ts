@@ -31,7 +31,7 @@ function planPowerForNode(draft: Draft, node: NodeSpec): Finding | undefined {
   if (binding?.seen.reached.kind !== 'unreachable' || node.proxmox?.api !== undefined) return undefined;
   if (draft.barred.has(node.name) || binding.rival !== undefined) return undefined;
 
-  const problem = powerMethodProblem(draft, binding);
+  const problem = powerMethodProblem(draft, node, binding);
   if (problem !== undefined) return problem;
 
   const methods = powerMethodReports(binding.seen);
@@ -55,7 +55,7 @@ function planPowerForNode(draft: Draft, node: NodeSpec): Finding | undefined {
 }
 
 /** Reports a power method that controls another machine, or that every method which could start the machine has failed. */
-function powerMethodProblem({ input }: Draft, { spec, seen }: Binding): Finding | undefined {
+function powerMethodProblem({ input }: Draft, spec: NodeSpec, { seen }: Binding): Finding | undefined {
   const methods = powerMethodReports(seen);
   const miswired = whyMiswired({ spec, specs: input.cluster.nodes, observation: input.observation }, methods);
   if (miswired !== undefined) return findingAboutNode(spec, { ...byRule('power-miswired'), ...miswired });

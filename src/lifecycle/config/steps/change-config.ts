@@ -265,7 +265,7 @@ export function configChangeSketch(draft: Draft, change: PendingChange): Sketch<
 
 function isCompletedBy(kind: Restart, observed: NodeObservation, differences: readonly ConfigDifference[]): boolean {
   const places = differences.map(({ place }) => place);
-  return aftereffectsAt(observed, places).some((one) => one.kind === kind);
+  return aftereffectsAt(observed, places).some((aftereffect) => aftereffect.kind === kind);
 }
 
 /**
@@ -294,7 +294,7 @@ function shownChange(difference: ConfigDifference): string {
 /** Returns the differences that need neither a reboot nor a network change. Changes to Talos' manifests are included only with consent. */
 function changesWithoutReboot(
   observed: NodeObservation,
-  takesManifests: (one: ConfigDifference) => boolean,
+  takesManifests: (difference: ConfigDifference) => boolean,
 ): readonly ConfigDifference[] {
   const config = valueOf(observed.facts.config);
   if (config === undefined || !acceptsConfigChanges(observed)) return [];

@@ -58,6 +58,8 @@ type IterationResult =
   /** The step is ready to act, but the concurrency limit is reached. */
   | { readonly kind: 'queue' };
 
+type Judged<Kind> = Extract<ReturnType<StepDefinition['judge']>, { readonly kind: Kind }>;
+
 export class StepRun {
   readonly #deps: StepRunDeps;
   /** The start time, shifted to exclude time spent in a queue. */
@@ -225,54 +227,75 @@ export class StepRun {
     this.#startedAt += monotonic(engine.clock) - since;
   }
 
+  /** Judges the step by the observation, and then ends it, waits, or makes its call. */
   async #advance(observation: Observation, signal: AbortSignal): Promise<IterationResult> {
     const { step, kind, engine } = this.#deps;
-    // A node that this step has begun to disrupt is finished first.
+
+    // A node that this step has begun to disrupt is finished first, even if another controller starts an upgrade.
     const hasBegun = this.#observationBeforeCall !== undefined && !this.#isAtGate;
     const wasHeld = this.#ownerWait.isWaiting;
     const held = hasBegun ? undefined : this.#ownerWait.judge(step, observation, engine.tools.confirmed);
     const judgement = held ?? kind.judge(step, observation, this.#observationBeforeCall, this.#acceptedCalls);
+
     const unsteady = this.#steadiness.whyNotYet(judgement, monotonicTime(observation));
     if (judgement.kind === 'done') this.#isDue = false;
     if (unsteady !== undefined) return { kind: 'wait', wait: createWait(unsteady) };
+
     switch (judgement.kind) {
-      case 'done': {
-        const wait = await this.#clearing.finish(observation, this.#isAway(), signal);
-        if (wait !== undefined) return { kind: 'wait', wait };
-        const tookMs = monotonic(engine.clock) - this.#startedAt;
-        return { kind: 'end', outcome: this.#report.finish(judgement, this.#evidence, tookMs) };
-      }
+      case 'done':
+        return this.#finish(judgement, observation, signal);
       case 'replan':
         return this.#deferToNextPlan(judgement.why);
       case 'failed':
-        return {
-          kind: 'end',
-          outcome: this.#report.fail(judgedError(judgement, this.#report.waitsFor?.what)),
-        };
-      case 'pending': {
-        // Do not announce a step that is waiting for its turn: it would seem to have started.
-        if (held === undefined && (judgement.isDue !== true || !countsTowardDisruptionLimit(step, observation)))
-          this.#report.start();
+        return { kind: 'end', outcome: this.#report.fail(judgedError(judgement, this.#report.waitsFor?.what)) };
+      case 'pending':
+        if (held === undefined) this.#announceStart(judgement, observation);
         // Logs omit waits, and this one may take an hour.
-        if (held !== undefined && !wasHeld) this.#report.progress(`waiting for ${judgement.waitingFor}`);
-        const accepted = this.#acceptedCalls;
-        this.#isDue = judgement.isDue === true;
-        // The user has done the manual task, so the step may make another call.
-        if (!this.#isDue && this.#settledAt === Infinity) this.#settledAt = 0;
-        const turn = kind.action && this.#mayCall() ? await this.#act(kind.action, observation, signal) : undefined;
-        // After a repeated call, or if the node went down after a call, report the judgement's wait reason.
-        const isGone =
-          turn?.kind === 'wait' &&
-          this.#observationBeforeCall !== undefined &&
-          this.#observationBeforeCall !== observation &&
-          this.#isAway();
-        if (turn !== undefined && !isGone && (accepted === 0 || accepted === this.#acceptedCalls)) return turn;
-        const advice = await this.#whileWaiting?.(observation, signal);
-        return { kind: 'wait', wait: { ...judgement, ...advice, what: judgement.waitingFor } };
-      }
+        else if (!wasHeld) this.#report.progress(`waiting for ${judgement.waitingFor}`);
+
+        return this.#callOrWait(judgement, observation, signal);
       default:
         return assertNever(judgement);
     }
+  }
+
+  /** Ends a step that is done, once the cluster has recovered from it. */
+  async #finish(judgement: Judged<'done'>, observation: Observation, signal: AbortSignal): Promise<IterationResult> {
+    const wait = await this.#clearing.finish(observation, this.#isAway(), signal);
+    if (wait !== undefined) return { kind: 'wait', wait };
+
+    const tookMs = monotonic(this.#deps.engine.clock) - this.#startedAt;
+    return { kind: 'end', outcome: this.#report.finish(judgement, this.#evidence, tookMs) };
+  }
+
+  /** A step that is waiting for its turn is not announced, since it would seem to have started. */
+  #announceStart({ isDue }: Judged<'pending'>, observation: Observation): void {
+    if (isDue !== true || !countsTowardDisruptionLimit(this.#deps.step, observation)) this.#report.start();
+  }
+
+  async #callOrWait(
+    judgement: Judged<'pending'>,
+    observation: Observation,
+    signal: AbortSignal,
+  ): Promise<IterationResult> {
+    const { action } = this.#deps.kind;
+    const acceptedBefore = this.#acceptedCalls;
+    this.#isDue = judgement.isDue === true;
+    // The user has done the manual task, so the step may make another call.
+    if (!this.#isDue && this.#settledAt === Infinity) this.#settledAt = 0;
+
+    if (action !== undefined && this.#mayCall()) {
+      const result = await this.#act(action, observation, signal);
+
+      // After a repeated call, or if the node went down after an earlier call, the judgement has the better reason to wait.
+      const hasRepeatedCall = acceptedBefore > 0 && acceptedBefore !== this.#acceptedCalls;
+      const hasCalledEarlier = this.#observationBeforeCall !== undefined && this.#observationBeforeCall !== observation;
+      const isGone = result.kind === 'wait' && hasCalledEarlier && this.#isAway();
+      if (!hasRepeatedCall && !isGone) return result;
+    }
+
+    const advice = await this.#whileWaiting?.(observation, signal);
+    return { kind: 'wait', wait: { ...judgement, ...advice, what: judgement.waitingFor } };
   }
 
   /** Defers the step to the next plan. */

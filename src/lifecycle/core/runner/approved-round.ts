@@ -65,9 +65,9 @@ export async function approvedRound(
 }
 
 /** Returns true if two plans do the same work. Some steps record no facts, so only their arguments show a change. */
-function isSameWork(one: Plan, other: Plan): boolean {
+function isSameWork(plan: Plan, other: Plan): boolean {
   const workOf = ({ steps }: Plan): string => JSON.stringify(steps.map(({ id, args }) => [id, args]));
-  return workOf(one) === workOf(other);
+  return workOf(plan) === workOf(other);
 }
 
 async function prompt(session: Session, ask: () => Promise<boolean> | undefined): Promise<boolean | undefined> {
@@ -119,7 +119,7 @@ async function readWithOffers(
     return undefined;
   if (parts.consents.settle(reading.plan.consents ?? []) !== undefined) return undefined;
   const tokens = new Set(offers.map(consentToken));
-  const more = missingConsents(session, reading, 'optional').filter((one) => !tokens.has(consentToken(one)));
+  const more = missingConsents(session, reading, 'optional').filter((consent) => !tokens.has(consentToken(consent)));
   return more.length === 0 ? { reading, offers } : readWithOffers(session, [...offers, ...more]);
 }
 
@@ -297,8 +297,8 @@ function reviewedSteps(session: Session, { plan: { steps }, input }: Reading, fr
 
 /** Prompts for the required consents, and rejects if one stays missing. */
 async function requireConsents(session: Session, reading: Reading, steps: readonly Step[]): Promise<void> {
-  const keyOf = (one: Consent): string =>
-    one.coveredBy ?? (isFirstInstall(reading.plan, one) ? 'install disks' : one.loss);
+  const keyOf = (consent: Consent): string =>
+    consent.coveredBy ?? (isFirstInstall(reading.plan, consent) ? 'install disks' : consent.loss);
   if (session.request.askConsent !== undefined) warnIfNoLease(session, reading);
   await promptForEach(session, groupBy(missingConsents(session, reading, 'required'), keyOf).values());
   refuseForConsents(violationsIn(reading, steps), reading.plan);

@@ -56,6 +56,7 @@ export interface ReadOptions {
   readonly emit?: RunDeps['emit'];
 }
 
+/** Observes the cluster, lets the operation plan, and passes that plan through the guards that all operations share. */
 export async function readOperation<Facts>(
   deps: RunDeps,
   operation: Operation<Facts>,
@@ -67,41 +68,82 @@ export async function readOperation<Facts>(
   emit({ kind: 'observed', nodes: toPublished(observation).nodes, complete: true });
   bundleGuard.admit(observation);
   preflight(deps, operation, input);
-  // A preview lists the probe that an earlier run has left open, as its run would. That probe is no drift.
-  const probes = isForDrift ? undefined : (deps.tools.probes ?? openProbeMemory(deps, operation.converges === true));
+
+  // A preview lists the probe that an earlier run has left open, as its run would. That probe is not drift.
+  const converges = operation.converges === true;
+  const probes = isForDrift ? undefined : (deps.tools.probes ?? openProbeMemory(deps, converges));
   await probes?.recall?.();
+
   // An operation without `read` has no facts.
   const facts = (await operation.read?.(deps, input, signal)) as Facts;
-  const reviewed = bundleGuard.review(operation.plan(input, facts), observation);
-  // Only operations that apply the file stop for its warnings. A restore, rollback or shutdown must work in an emergency.
-  const canStop = operation.converges === true;
-  const mayRefuse = canStop && !isForDrift;
-  const guarded = await withMountUse(reviewed, { ...deps.tools, observation, signal });
-  const whole = withConsequences(withPendingVolumes(guarded, input, canStop), input, { canStop });
-  const allowed = operation.isUnattended ? unattendedSubplan(whole, input) : whole;
-  const asked = mayRefuse ? await withObstacles(deps.tools, { plan: allowed, observation }, signal) : allowed;
-  const careful = withPrecautions(asked, input, probes, canStop);
-  const saving = isForDrift
-    ? careful
-    : await withClaimBackups(await withBackupObstacle(deps.tools, careful), input, deps.tools, signal);
-  const complete = withConsents(saving, input, deps.consents);
-  const drafted = mayRefuse ? withoutRefusedWork(complete, input) : complete;
-  const findings = [...drafted.findings, ...((await operation.readFindings?.(deps, drafted, signal, input)) ?? [])];
-  if (!isForDrift) findings.push(...((await operation.checkFiles?.(deps, drafted, signal)) ?? []));
-  if (mayRefuse || operation.rotates !== undefined) findings.push(...wayBackFindings(input.cluster, drafted.steps));
-  findings.push(...(await readOverwrittenClaims(deps.tools, { observation, plan: drafted }, signal)));
-  const drained = await withDrainFindings(
-    deps.tools,
-    { observation, plan: { ...drafted, findings }, converges: canStop, isPreview },
-    signal,
-  );
-  const previewed = isPreview && !operation.isUnattended ? withBudgetsOpen(drained) : drained;
-  const plan = isForDrift
-    ? previewed
-    : await withWaitFindings(deps, { observation, plan: emptiedIfRefused(previewed) }, signal);
+  const mayRefuse = converges && !isForDrift;
+  const review: Review = { deps, operation, input, signal, converges, mayRefuse, isForDrift, isPreview };
+
+  let plan = bundleGuard.review(operation.plan(input, facts), observation);
+  plan = await withRunnableSteps(plan, review);
+  plan = await withSafeguards(plan, review, probes);
+  plan = await withLiveFindings(plan, review);
+
   const title = plan.steps.length === 0 ? undefined : (operation.goal ?? deps.headlineOf?.(plan, observation));
   emit({ kind: 'plan', plan, ...(title !== undefined && { title }) });
+
   return { input, facts, plan, note: operation.note?.(input, facts) };
+}
+
+interface Review {
+  readonly deps: RunDeps;
+  readonly operation: Operation;
+  readonly input: PlanInput;
+  readonly signal: AbortSignal;
+  /** Only operations that apply the file stop for its warnings. A restore, rollback or shutdown must work in an emergency. */
+  readonly converges: boolean;
+  /** A step that is certain to fail empties the plan. */
+  readonly mayRefuse: boolean;
+  readonly isForDrift: boolean;
+  readonly isPreview: boolean | undefined;
+}
+
+/** Finds what stands in the way of the steps, and leaves out those that an unattended run may not take. */
+async function withRunnableSteps(draft: Plan, review: Review): Promise<Plan> {
+  const { deps, operation, input, signal, converges, mayRefuse } = review;
+  const { observation } = input;
+
+  let plan = await withMountUse(draft, { ...deps.tools, observation, signal });
+  plan = withConsequences(withPendingVolumes(plan, input, converges), input, { canStop: converges });
+  if (operation.isUnattended) plan = unattendedSubplan(plan, input);
+
+  return mayRefuse ? withObstacles(deps.tools, { plan, observation }, signal) : plan;
+}
+
+/** Adds the gates, backups, probes and consents that the steps need. */
+async function withSafeguards(draft: Plan, review: Review, probes: RunDeps['tools']['probes']): Promise<Plan> {
+  const { deps, input, signal, converges, mayRefuse, isForDrift } = review;
+
+  let plan = withPrecautions(draft, input, probes, converges);
+  if (!isForDrift) plan = await withClaimBackups(await withBackupObstacle(deps.tools, plan), input, deps.tools, signal);
+  plan = withConsents(plan, input, deps.consents);
+
+  return mayRefuse ? withoutRefusedWork(plan, input) : plan;
+}
+
+/** Adds the findings that need more reads than the observation, such as those about files, drains and lost data. */
+async function withLiveFindings(draft: Plan, review: Review): Promise<Plan> {
+  const { deps, operation, input, signal, converges, mayRefuse, isForDrift, isPreview } = review;
+  const { observation } = input;
+
+  const findings = [...draft.findings, ...((await operation.readFindings?.(deps, draft, signal, input)) ?? [])];
+  if (!isForDrift) findings.push(...((await operation.checkFiles?.(deps, draft, signal)) ?? []));
+  if (mayRefuse || operation.rotates !== undefined) findings.push(...wayBackFindings(input.cluster, draft.steps));
+  findings.push(...(await readOverwrittenClaims(deps.tools, { observation, plan: draft }, signal)));
+
+  let plan = await withDrainFindings(
+    deps.tools,
+    { observation, plan: { ...draft, findings }, converges, isPreview },
+    signal,
+  );
+  if (isPreview && !operation.isUnattended) plan = withBudgetsOpen(plan);
+
+  return isForDrift ? plan : withWaitFindings(deps, { observation, plan: emptiedIfRefused(plan) }, signal);
 }
 
 /** A budget stops only a run without the consent to suspend it, so the plan keeps its steps, as for any other missing consent. */
@@ -198,7 +240,7 @@ export function withConsents(plan: Plan, input: PlanInput, given: GivenConsents)
   const all = [...(plan.consents ?? []), ...plan.steps.flatMap((step) => consentsOf(step, toInvariantInput(input)))];
   // Add publish consents only if the plan has none. A rebuild has already added them for the images of its later rounds.
   if (!all.some(({ action }) => action === 'publish')) all.push(...publishConsents(input, plan.steps));
-  const distinct = [...new Map(all.map((one) => [`${consentToken(one)} ${one.loss}`, one])).values()];
+  const distinct = [...new Map(all.map((consent) => [`${consentToken(consent)} ${consent.loss}`, consent])).values()];
   const consents = given.match(coverSystemDisks(distinct, plan.steps, input));
   const ambiguous = given.settle(consents);
   const findings = [
@@ -233,15 +275,17 @@ export function violationsIn({ input, plan }: Reading, steps: readonly Step[]): 
 export function withRefusals(reading: Reading): Plan {
   const { plan, input } = reading;
   // Deduplicate the violations, since several steps may need the same consent.
-  const violations = new Map(violationsIn(reading, plan.steps).map((one) => [`${one.message} ${one.hint}`, one]));
+  const violations = new Map(
+    violationsIn(reading, plan.steps).map((violation) => [`${violation.message} ${violation.hint}`, violation]),
+  );
   const refusals = [...violations.values()].map(wouldBeRefused);
   const waits = plan.steps
     .flatMap((step) => violationsOfStart(step, [], toInvariantInput(input)))
     .filter(({ invariant }) => invariant === 'max-unavailable')
-    .map((one): Finding => ({
-      ...wouldBeRefused(one),
+    .map((violation): Finding => ({
+      ...wouldBeRefused(violation),
       rule: 'would-wait',
-      message: `this would wait: ${one.message}`,
+      message: `this would wait: ${violation.message}`,
     }));
   return { ...plan, findings: [...plan.findings, ...(refusals.length > 0 ? refusals : waits)] };
 }

@@ -77,55 +77,92 @@ export async function runOperation(
   return { ...ending, ...progress };
 }
 
+/** Plans and runs rounds until one of them ends the run. Throws if the plan still has steps after the last round that is allowed. */
 async function runRounds(session: Session, called: Set<Step>, windDown: WindDown): Promise<Ending> {
-  const { parts, operation, request, progress, signal } = session;
-  let [rounds, idle, stages] = [0, 0, 0];
+  const { parts, operation, signal } = session;
   const maxRounds = MAX_ROUNDS + (operation.goesOn === undefined ? 0 : PREPARING_ROUNDS);
-  while (rounds < maxRounds + stages && idle < MAX_IDLE_ROUNDS) {
-    const { reading, steps } = await approvedRound(session);
-    const { plan, input } = reading;
+  let rounds = 0;
+  let idleRounds = 0;
+  let stages = 0;
+
+  while (rounds < maxRounds + stages && idleRounds < MAX_IDLE_ROUNDS) {
+    const run = await nextRun(session, called);
     // Allow an extra round for each stage of the upgrade path.
-    stages = Math.max(stages, plan.path?.length ?? 0);
-    const engine = {
-      ...parts,
-      cluster: fleetOf(input),
-      onCalled: (step: Step) => void called.add(step),
-      ...optional('deadlineHint', operation.stoppedHint),
-    };
-    const run: Run = { ...reading, parts, request, engine, steps, progress, signal };
-    if (plan.steps.length === 0)
-      return operation.idle === undefined ? endRun(operation, run) : { exit: 0, message: operation.idle };
-    await request.prepare?.(steps, signal);
-    const preparing = preparingSteps(steps);
-    if (preparing.length === 0) await noteProbedRound(steps, parts.tools.probes);
-    // Only an operation that applies the file has changes to take back.
-    const changes = operation.converges === true ? windDown.beginRound(parts.tools) : undefined;
-    const performed = await perform(operation, { ...run, engine: { ...engine, changes } }, preparing);
-    const tested = await windDown.withClosingTest(run, performed);
-    const outcomes = changes === undefined ? tested : await withLateBreaks(run, changes, tested);
-    session.approval?.noteRound(steps, outcomes);
-    progress.outcomes = [...progress.outcomes, ...outcomes];
-    signal.throwIfAborted();
-    const failure = worstFailure(outcomes);
-    if (failure !== undefined) {
-      const ending = changes === undefined ? failure : await revertRound(run, changes, outcomes, failure);
-      if (preparing.length === 0) await operation.afterFailure?.(run, outcomes);
-      return withClosingAdvice(ending, operation, run);
-    }
-    windDown.endRound();
-    signal.throwIfAborted();
-    if (operation.endsAfter?.(plan) === true) return operation.end(run);
-    if (operation.converges !== true && preparing.length === 0 && operation.goesOn?.(plan) !== true)
-      return endRun(operation, run);
-    if (outcomes.some((outcome) => outcome.kind !== 'skipped')) rounds += 1;
+    stages = Math.max(stages, run.plan.path?.length ?? 0);
+
+    const result = await runRound(session, run, windDown);
+    if (result.kind === 'ended') return result.ending;
+
+    if (result.kind === 'worked') rounds += 1;
     else {
-      idle += 1;
+      idleRounds += 1;
       await sleep(parts.clock, IDLE_PAUSE_MS, signal);
     }
   }
-  throw new IchorError('failed', `after ${rounds + idle} rounds the plan still has steps left`, {
+
+  throw new IchorError('failed', `after ${rounds + idleRounds} rounds the plan still has steps left`, {
     hint: 'A node seems to be failing repeatedly; `ichor status` shows its state.',
   });
+}
+
+/** Plans the next round and gets its approval. The engine adds each step that makes a call to `called`. */
+async function nextRun(session: Session, called: Set<Step>): Promise<Run> {
+  const { parts, operation, request, progress, signal } = session;
+  const { reading, steps } = await approvedRound(session);
+  const engine = {
+    ...parts,
+    cluster: fleetOf(reading.input),
+    onCalled: (step: Step) => void called.add(step),
+    ...optional('deadlineHint', operation.stoppedHint),
+  };
+
+  return { ...reading, parts, request, engine, steps, progress, signal };
+}
+
+/** A round is `idle` if all its steps were done already. */
+type RoundResult = { readonly kind: 'ended'; readonly ending: Ending } | { readonly kind: 'worked' | 'idle' };
+
+async function runRound({ operation, approval }: Session, run: Run, windDown: WindDown): Promise<RoundResult> {
+  const { parts, plan, steps, progress, signal } = run;
+  if (plan.steps.length === 0)
+    return endedWith(
+      operation.idle === undefined ? await endRun(operation, run) : { exit: 0, message: operation.idle },
+    );
+
+  await run.request.prepare?.(steps, signal);
+  const preparing = preparingSteps(steps);
+  const onlyPrepares = preparing.length > 0;
+  if (!onlyPrepares) await noteProbedRound(steps, parts.tools.probes);
+
+  // Only an operation that applies the file has changes to take back.
+  const changes = operation.converges === true ? windDown.beginRound(parts.tools) : undefined;
+  const performed = await perform(operation, { ...run, engine: { ...run.engine, changes } }, preparing);
+  const tested = await windDown.withClosingTest(run, performed);
+  const outcomes = changes === undefined ? tested : await withLateBreaks(run, changes, tested);
+  approval?.noteRound(steps, outcomes);
+  progress.outcomes = [...progress.outcomes, ...outcomes];
+  signal.throwIfAborted();
+
+  const failure = worstFailure(outcomes);
+  if (failure !== undefined) {
+    const ending = changes === undefined ? failure : await revertRound(run, changes, outcomes, failure);
+    if (!onlyPrepares) await operation.afterFailure?.(run, outcomes);
+
+    return endedWith(await withClosingAdvice(ending, operation, run));
+  }
+
+  windDown.endRound();
+  signal.throwIfAborted();
+  if (operation.endsAfter?.(plan) === true) return endedWith(await operation.end(run));
+
+  const replans = operation.converges === true || onlyPrepares || operation.goesOn?.(plan) === true;
+  if (!replans) return endedWith(await endRun(operation, run));
+
+  return { kind: outcomes.every(({ kind }) => kind === 'skipped') ? 'idle' : 'worked' };
+}
+
+function endedWith(ending: Ending): RoundResult {
+  return { kind: 'ended', ending };
 }
 
 async function endRun(operation: Operation, run: Run): Promise<Ending> {
