@@ -48,30 +48,30 @@ export type Fact<T> =
 
 export interface Observation {
   readonly v: 1;
-  /** Milliseconds since the epoch, by the run's clock. */
+  /** The time is in milliseconds since the epoch, by the run's clock. */
   readonly at: number;
-  /** The same moment on the run's monotonic timer. Absent if the observation was not read from machines. */
+  /** The same moment on the run's monotonic timer. It is absent if the observation was not read from machines. */
   readonly monotonicAt?: number;
   /** One entry per requested node, in spec order. */
   readonly nodes: readonly NodeObservation[];
   readonly kubernetes: Fact<KubernetesObservation>;
   /** The state of each secret. Present only in a full observation of a cluster that has a bundle. */
   readonly bundle?: BundleState;
-  /** Present only if the cluster file has add-ons to install. */
+  /** This is present only if the cluster file has add-ons to install. */
   readonly platform?: Fact<PlatformObservation>;
-  /** The CNI declared in the GitOps repository, or null. Read only while the cluster has no CNI. */
+  /** The CNI declared in the GitOps repository, or null. It is read only while the cluster has no CNI. */
   readonly cniInGit?: Fact<HeldCniSummary | null>;
-  /** Present only if the file turns away from Talos' flannel, or a migration has begun. */
+  /** This is present only if the file turns away from Talos' flannel, or a migration has begun. */
   readonly flannel?: Fact<FlannelObservation>;
   /** The status of the objects in Talos' manifests. Present only while the Kubernetes version differs from the cluster file. */
   readonly manifests?: Fact<readonly ManifestStatus[]>;
-  /** Objects of Talos' built-in manifests that the cluster lacks, if any. Read only in a full observation. */
+  /** Objects of Talos' built-in manifests that the cluster lacks, if any. It is read only in a full observation. */
   readonly missingObjects?: Fact<readonly MissingObject[]>;
   /** The configs have kube-proxy switched off, and the DaemonSet that Talos created is still there. */
   readonly hasLeftoverProxy?: true;
   /** A run has sent configs that change Talos' manifests, and has not brought their objects up to date yet. */
   readonly areManifestsDue?: true;
-  /** Read only before an upgrade to a Kubernetes version that removes API resources. */
+  /** This is read only before an upgrade to a Kubernetes version that removes API resources. */
   readonly removedObjects?: Fact<readonly RemovedObjects[]>;
   /** Machines that have this cluster's certificates but are not in `nodes`, if any. */
   readonly others?: readonly OtherMachine[];
@@ -85,11 +85,11 @@ export interface Observation {
   readonly stoppedWork?: StoppedWork;
   /** The cluster file has the feature `volume-backup`, and the file with its password does not exist. */
   readonly lacksVolumePassword?: true;
-  /** Read only in a full observation, if a node has a used disk that Talos does not use. */
+  /** This is read only in a full observation, if a node has a used disk that Talos does not use. */
   readonly attachedVolumes?: Fact<readonly AttachedVolume[]>;
   /** The controllers in the cluster that also upgrade it, if any. */
   readonly versionOwners?: readonly VersionOwner[];
-  /** Present only if the cluster file names an API load balancer that answers. */
+  /** This is present only if the cluster file names an API load balancer that answers. */
   readonly balancer?: BalancerReport;
   /** The VIP, if a machine outside the cluster already has it. */
   readonly vipTaken?: string;
@@ -108,7 +108,7 @@ export type Reached =
       readonly why: string;
       /** Advice for a machine that answers but accepts no session. */
       readonly hint?: string;
-      /** The Talos port's state at each address tried. Set only by a thorough observation, or with `probesPorts`. */
+      /** The Talos port's state at each address tried. It is set only by a thorough observation, or with `probesPorts`. */
       readonly ports?: readonly PortProbeResult[];
       /** The phases of the machine's absence since it last answered in this run. */
       readonly away?: readonly AwayPhase[];
@@ -117,9 +117,9 @@ export type Reached =
 /** One phase of a machine's absence: it is either up with the Talos port closed, or not responding at all. */
 export interface AwayPhase {
   readonly isUp: boolean;
-  /** Set if no packet for the machine leaves this computer. */
+  /** This is set if no packet for the machine leaves this computer. */
   readonly barrier?: Barrier;
-  /** Milliseconds since the epoch, by the run's clock. */
+  /** The time is in milliseconds since the epoch, by the run's clock. */
   readonly since: number;
 }
 
@@ -127,7 +127,7 @@ export interface AwayPhase {
 export const NO_ETCD_HERE = 'workers carry no etcd';
 
 export interface NodeObservation {
-  /** Name in the spec. */
+  /** This is the name in the spec. */
   readonly node: string;
   readonly reached: Reached;
   readonly facts: NodeFacts;
@@ -147,11 +147,11 @@ export interface FactValues {
   readonly unbootedImage: string | null;
   /** With GRUB, unread unless the next boot is known to start another image. */
   readonly bootEntries: BootEntries;
-  /** Null if the machine has time. Read only in maintenance mode. */
+  /** This is null if the machine has time. It is read only in maintenance mode. */
   readonly missingTime: MissingTime | null;
-  /** The memory that Talos can use. Read only in maintenance mode. */
+  /** The memory that Talos can use. It is read only in maintenance mode. */
   readonly memoryBytes: number;
-  /** Read only if the cluster file names hardware that needs such a device. */
+  /** This is read only if the cluster file names hardware that needs such a device. */
   readonly pciDevices: readonly PciDevice[];
   readonly schematic: string;
   readonly extensions: readonly string[];
@@ -170,15 +170,15 @@ export interface FactValues {
   readonly kubernetesNode: KubernetesNodeObservation | null;
   /** Differences between the Node object and the node's config. */
   readonly nodeDrift: readonly NodeDrift[];
-  /** Read only if Kubernetes has no Node for the machine, to find out why. */
+  /** This is read only if Kubernetes has no Node for the machine, to find out why. */
   readonly kubelet: KubeletObservation;
   /** Facts from the hypervisor; null if Ichor does not manage a VM for the node. */
   readonly virtualMachine: VmObservation | null;
   /** The report of the node's BMC or plug. A full observation reads it only for unreachable nodes. */
   readonly power: PowerReport;
-  /** True while a reboot would roll an upgrade back. Talos drops the fallback once the node is running and ready. */
+  /** This is true while a reboot would roll an upgrade back. Talos drops the fallback once the node is running and ready. */
   readonly mayFallBack: boolean;
-  /** True in the first boot after an upgrade. Read only if the Node's installer record has an image that the node was not yet seen to boot. */
+  /** True in the first boot after an upgrade. It is read only if the Node's installer record has an image that the node was not yet seen to boot. */
   readonly isUpgradeBoot: boolean;
   /** The network config stored in the META partition (key 10); null if the node has none. */
   readonly metaNetwork: { readonly addresses: readonly string[]; readonly hash: string } | null;
@@ -194,7 +194,7 @@ export interface FactValues {
      * neither this field nor `etcd`.
      */
     readonly lacks?: readonly string[];
-    /** Present only if the config sets etcd's arguments or image. */
+    /** This is present only if the config sets etcd's arguments or image. */
     readonly etcd?: { readonly args: readonly string[]; readonly image?: string };
   };
   readonly configTrial: ConfigTrial;
@@ -205,11 +205,11 @@ export interface FactValues {
   readonly bootMedium: {
     readonly arch: string;
     readonly platform: string;
-    /** Read only if the cluster file asks for Secure Boot. */
+    /** This is read only if the cluster file asks for Secure Boot. */
     readonly isSecureBoot?: boolean;
     readonly meta: readonly string[];
   };
-  /** Whether the firmware enforces Secure Boot. */
+  /** This says whether the firmware enforces Secure Boot. */
   readonly secureBoot: boolean;
   /** The start time of each service and static pod, by the node's clock. */
   readonly starts: Readonly<Record<string, number>>;
@@ -218,12 +218,12 @@ export interface FactValues {
    * no API server, or it is unreachable from here.
    */
   readonly apiServer: { readonly isReady: true } | { readonly isReady: false; readonly why: string };
-  /** Whether the node's etcd database is well below its quota. Read only during an alarm. */
+  /** This says whether the node's etcd database is well below its quota. It is read only during an alarm. */
   readonly hasEtcdRoom: boolean;
   /** The images and flags of the Kubernetes components on the node. */
   readonly kubernetesParts: readonly KubernetesComponentState[];
   readonly bundleMatch: BundleMatch;
-  /** Read only during a rotation. `hasStaged`: the config for the next boot differs from the running one. */
+  /** This is read only during a rotation. `hasStaged`: the config for the next boot differs from the running one. */
   readonly rotation: {
     readonly secrets: Readonly<Record<string, HeldSecret>>;
     readonly hasStaged: boolean;
@@ -274,7 +274,7 @@ export interface BootEntries {
   readonly menu: readonly string[];
   /** The installer that has written `next` during this boot. */
   readonly installer?: string;
-  /** Absent for systemd-boot. */
+  /** This is absent for systemd-boot. */
   readonly loader?: 'grub';
 }
 
@@ -333,13 +333,13 @@ export interface ObservedDisk {
   readonly contents: readonly string[];
   /** The label of an ISO image on the disk, such as `TALOS_V1_14_1`. */
   readonly isoLabel?: string;
-  /** Whether the partition table shows an operating system. `possible` means that a data disk can look the same. */
+  /** This says whether the partition table shows an operating system. `possible` means that a data disk can look the same. */
   readonly operatingSystem?: 'likely' | 'possible';
   /** Talos has not probed the disk yet, or cannot read it, so an empty `contents` proves nothing. */
   readonly isUnread?: true;
-  /** The largest contiguous free space. Absent if the node reports no partition offsets. */
+  /** The largest contiguous free space. It is absent if the node reports no partition offsets. */
   readonly freeBytes?: number;
-  /** The partitions of its GPT. Absent if the node reports no partition offsets. */
+  /** The partitions of its GPT. It is absent if the node reports no partition offsets. */
   readonly partitions?: readonly PartitionExtent[];
   /** The active devices on top of it, such as LVM's `dm-0` or the RAID `md127`. */
   readonly heldBy?: readonly string[];
@@ -353,12 +353,12 @@ export interface PartitionExtent {
 
 export interface SystemDisk {
   readonly devPath: string;
-  /** Stable across boots, unlike the kernel's device name. */
+  /** This is stable across boots, unlike the kernel's device name. */
   readonly serial?: string;
 }
 
 export interface ObservedVolume {
-  /** `EPHEMERAL`, `u-data`; also the label of its partition. */
+  /** This is a name such as `EPHEMERAL` or `u-data`. It is also the label of the partition. */
   readonly id: string;
   /** Talos' phase: `ready`, `waiting`, `failed`, `missing`, `located` …; or `undeclared` for a partition without a config document. */
   readonly phase: string;
@@ -372,14 +372,14 @@ export interface ObservedVolume {
   readonly partition?: string;
   readonly sizeBytes?: number;
   readonly filesystem?: string;
-  /** Absent if Talos has neither opened the partition nor recognised its content. */
+  /** This is absent if Talos has neither opened the partition nor recognised its content. */
   readonly isEncrypted?: boolean;
   /** Talos could not write all configured encryption keys into the volume's header. */
   readonly lacksKeys?: true;
   readonly mountedAt?: string;
-  /** Free space directly after the partition, into which it could grow. Absent if unknown. */
+  /** Free space directly after the partition, into which it could grow. It is absent if unknown. */
   readonly freeBehindBytes?: number;
-  /** The largest contiguous free space on the disk if this partition were deleted. Absent if unknown. */
+  /** The largest contiguous free space on the disk if this partition were deleted. It is absent if unknown. */
   readonly roomBytes?: number;
 }
 
@@ -404,11 +404,14 @@ export interface ConfigObservation extends Remnants {
   readonly digest: string;
   readonly wantedDigest: string;
   readonly differences: readonly ConfigDifference[];
-  /** Set if the config comes from an unfinished rebuild. */
+  /** This is set if the config comes from an unfinished rebuild. */
   readonly rebuiltFor?: RebuildScope;
-  /** Set while the node is between two addresses. The other fields then describe its stored config. `isKept` means that it will not roll back. */
+  /**
+   * This is set while the node is between two addresses. The other fields then describe its stored config. `isKept` means that it will not
+   * roll back.
+   */
   readonly handover?: Handover & { readonly isKept: boolean };
-  /** The config includes all parts that features initially hold back. Absent if no feature holds any back. */
+  /** The config includes all parts that features initially hold back. It is absent if no feature holds any back. */
   readonly hasHeldParts?: true;
   /** What the node lacks for those parts, and what to do about it. */
   readonly heldBackBy?: string;
@@ -424,7 +427,7 @@ export interface ConfigObservation extends Remnants {
   readonly wantedStored?: readonly ConfigDifference[];
   /** Parts of the config that the node's image needs and that are missing; absent when there are none. */
   readonly lacks?: readonly ConfigDifference[];
-  /** Whether the config for the next boot has the settings listed in `lacks`. Present only together with `lacks`. */
+  /** This says whether the config for the next boot has the settings listed in `lacks`. Present only together with `lacks`. */
   readonly isStored?: boolean;
   /** Parts of the config for extensions that the spec no longer names; absent when there are none. */
   readonly leftovers?: readonly Leftover[];
@@ -461,7 +464,7 @@ export type EtcdObservation =
       readonly members: readonly EtcdMember[];
       /** Alarms are cluster-wide: every member reports all of them. */
       readonly alarms?: readonly EtcdAlarmName[];
-      /** When a learner's etcd started, by the node's clock. */
+      /** This is when a learner's etcd started, by the node's clock. */
       readonly learnerSince?: number;
       /** The minor of etcd whose format the data has. An older etcd does not start on it. */
       readonly storageVersion?: string;
@@ -487,9 +490,9 @@ export interface ServedCluster {
 }
 
 export interface EtcdMember {
-  /** 16 hexadecimal digits. */
+  /** The id has 16 hexadecimal digits. */
   readonly id: string;
-  /** Empty until the member has started. */
+  /** This is empty until the member has started. */
   readonly hostname: string;
   readonly learner: boolean;
   readonly peerUrls: readonly string[];
@@ -500,7 +503,7 @@ export interface ServiceObservation {
   readonly state: string;
   readonly health: 'healthy' | 'unhealthy' | 'unknown';
   readonly message?: string;
-  /** How often its process has ended by itself since Talos started the service. Absent if never. */
+  /** How often its process has ended by itself since Talos started the service. It is absent if never. */
   readonly exits?: number;
 }
 
@@ -509,9 +512,9 @@ export interface KubeletObservation {
   /** The kubelet has registered since it started, and now reports that its Node does not exist. */
   readonly hasLostNode?: true;
   readonly startedAt: number;
-  /** When the kubelet's first certificate was signed; null if it has never joined a cluster. */
+  /** This is when the kubelet's first certificate was signed; null if it has never joined a cluster. */
   readonly joinedAt: number | null;
-  /** The current cluster's creation time. Absent while no API server answers. */
+  /** The current cluster's creation time. It is absent while no API server answers. */
   readonly clusterBornAt?: number;
 }
 
@@ -519,7 +522,7 @@ export interface KubeletObservation {
 export type FlannelOnNode = 'pods' | 'links' | 'nothing';
 
 export interface FlannelObservation {
-  /** Set while the cluster has the record of a migration. */
+  /** This is set while the cluster has the record of a migration. */
   readonly begun?: CniInstaller;
   /** The DaemonSet that Talos created exists. */
   readonly hasAgent: boolean;
@@ -528,7 +531,7 @@ export interface FlannelObservation {
   readonly hasProxy: boolean;
   /** Lacks the nodes that could not be read. */
   readonly nodes: Readonly<Record<string, FlannelOnNode>>;
-  /** Read only in a full observation. */
+  /** This is read only in a full observation. */
   readonly users?: NetworkUsers;
 }
 
@@ -540,9 +543,9 @@ export interface PlatformObservation {
   readonly foreignAddons?: readonly ForeignAddon[];
   readonly networkAgents: readonly RunningProduct[];
   readonly gitOpsTools: readonly RunningProduct[];
-  /** Absent unless a namespace has more than one Argo CD. */
+  /** This is absent unless a namespace has more than one Argo CD. */
   readonly secondArgoCds?: readonly SecondArgoCd[];
-  /** Whether a DNS server is installed at the address that pods ask. Absent if that was not read. */
+  /** This says whether a DNS server is installed at the address that pods ask. It is absent if that was not read. */
   readonly hasDns?: boolean;
   /** The add-ons of the bootstrap chain that Git owns by now, installed or not. */
   readonly leftToGit?: readonly string[];
@@ -565,12 +568,12 @@ export interface KubernetesNodeObservation {
   readonly bootId?: string;
   /** The machine's UUID, in lower case. */
   readonly systemUuid?: string;
-  /** Generated by Talos together with the STATE partition. */
+  /** This is generated by Talos together with the STATE partition. */
   readonly machineId?: string;
   readonly ready: boolean;
   /** The Ready condition's message when not ready. */
   readonly why?: string;
-  /** True if the Node is not ready only because no CNI runs yet. */
+  /** This is true if the Node is not ready only because no CNI runs yet. */
   readonly waitsForCni: boolean;
   readonly schedulable: boolean;
   /** The Ichor run that cordoned the Node for a disruption. */
@@ -591,7 +594,7 @@ export interface KubernetesNodeObservation {
   readonly formerPlace?: PreviousAddress;
   /** The keys of taints that block scheduling, without Kubernetes' own condition taints. */
   readonly taints?: readonly string[];
-  /** When the Node was cordoned, if known, in milliseconds since the epoch. */
+  /** This is when the Node was cordoned, if known, in milliseconds since the epoch. */
   readonly cordonedAt?: number;
   /** The Node has the label of a control plane. */
   readonly isControlPlane?: true;
@@ -607,7 +610,7 @@ export function unread<T>(why: string): Fact<T> {
   return { kind: 'unread', why };
 }
 
-/** The value of a fact, or undefined when it could not be read. Only for places where "unknown" and "absent" mean the same. */
+/** Returns the value of a fact, or undefined when it could not be read. Only for places where "unknown" and "absent" mean the same. */
 export function valueOf<T>(fact: Fact<T>): T | undefined {
   return fact.kind === 'read' ? fact.value : undefined;
 }
@@ -616,7 +619,7 @@ export function nodeIn(observation: Observation, name: string): NodeObservation 
   return observation.nodes.find((node) => node.node === name);
 }
 
-/** When the observation was made, for measuring durations within a run. */
+/** Returns when the observation was made, for measuring durations within a run. */
 export function monotonicTime({ at, monotonicAt = at }: Observation): number {
   return monotonicAt;
 }

@@ -115,7 +115,10 @@ export class GivenConsents {
   }
 }
 
-/** `interrupt` and `reboot` count as one kind: on the only control plane, both risk a few minutes of downtime. */
+/**
+ * Returns the group in which a consent is counted. `interrupt` and `reboot` count as one kind: on the only control plane, both risk a few
+ * minutes of downtime.
+ */
 function kindOf(token: string): string {
   return token.replace(/^interrupt:/, 'reboot:');
 }

@@ -44,7 +44,7 @@ import type { PlacedPod } from '../../../kubernetes/drain/pods.ts';
 import { removeEndedReplicas, runningReplicas } from '../../../kubernetes/drain/stopped-pods.ts';
 
 export interface ClearingDeps extends Pick<Engine, 'clock' | 'tools' | 'observer' | 'lease'> {
-  /** Name of the node in the file. */
+  /** This is the name of the node in the file. */
   readonly node: string;
   readonly step: Step;
   /** The round's steps that have no outcome yet. */
@@ -54,7 +54,7 @@ export interface ClearingDeps extends Pick<Engine, 'clock' | 'tools' | 'observer
   readonly report: Report;
 }
 
-/** How long a stopped or failed run keeps trying to uncordon the node. */
+/** This says how long a stopped or failed run keeps trying to uncordon the node. */
 const UNCORDON_RETRY_MS = 20_000;
 const PAUSE_MS = 1_000;
 /** Limits the wait for a pod without a drain. Some databases have a grace period of half an hour or more. */
@@ -69,14 +69,14 @@ export class NodeClearing {
   /** The name of the Node on which this step has noted that the gates are due. */
   #gatesDueOn: string | undefined;
   #workloadsBefore: WorkloadSnapshot | undefined;
-  /** True if a user had cordoned the node before this step. */
+  /** This is true if a user had cordoned the node before this step. */
   #wasCordoned = false;
   #mayBeDown = false;
   #hasEvicted = false;
   #hasWaitedForVolumes = false;
   /** The uids of the Deployments' pods that stop with the undrained node. */
   #undrainedPods: readonly string[] = [];
-  /** True if the node is cordoned although pods stay on it. Talos lifts that cordon at boot. */
+  /** This is true if the node is cordoned although pods stay on it. Talos lifts that cordon at boot. */
   #isCordonedUntilBoot = false;
   /** The node's Talos volumes before the disruption; undefined if they could not be read. */
   #volumes: readonly ObservedVolume[] | undefined;
@@ -293,7 +293,7 @@ export class NodeClearing {
     await this.#evict(objects, registered, pods, signal);
   }
 
-  /** A failure only warns, since the reboot may be the repair of a cluster that takes no writes. */
+  /** Stops the pods that use network volumes. A failure only warns, since the reboot may be the repair of a cluster that takes no writes. */
   async #stopVolumeUsers(objects: ObjectServer, name: string, signal: AbortSignal): Promise<void> {
     const { report } = this.#deps;
     try {
@@ -319,7 +319,7 @@ export class NodeClearing {
     if (warning !== undefined) report(warning, 'notice');
   }
 
-  /** True if this step has stopped pods of the node, which can take minutes. */
+  /** Returns true if this step has stopped pods of the node, which can take minutes. */
   get hasCordoned(): boolean {
     return this.#cordonedNode !== undefined;
   }
@@ -356,7 +356,7 @@ export class NodeClearing {
     }
   }
 
-  /** Best-effort cleanup after a step that did not complete. The next run finds whatever cannot be undone now. */
+  /** Cleans up as far as possible after a step that did not complete. The next run finds whatever cannot be undone now. */
   async restoreAnyway(isOff: boolean): Promise<void> {
     await this.#uncordonAnyway(isOff);
     await this.#commands.end(this.#mayBeDown || isOff);
@@ -400,7 +400,7 @@ function isCordonedByOwner({ schedulable, cordonedBy }: KubernetesNodeObservatio
   return !schedulable && cordonedBy === undefined;
 }
 
-/** A message suffix that lists manually cordoned nodes, a common reason why storage does not recover. */
+/** Returns a message suffix that lists manually cordoned nodes, a common reason why storage does not recover. */
 function cordonsText({ kubernetes }: Observation): string {
   const nodes = kubernetes.kind === 'unread' ? [] : kubernetes.value.nodes.filter(isCordonedByOwner);
   return nodes.length === 0 ? '' : `; cordoned by hand: ${nodes.map(({ name }) => name).join(', ')}`;

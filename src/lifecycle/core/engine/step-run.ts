@@ -44,7 +44,7 @@ export interface StepRunDeps extends RoundState, Pick<StepContext, 'prefetched'>
 
 /** A node gets this long to show the effect of a call. */
 const SETTLE_MS = 5_000;
-/** How long to recheck quorum before refusing the step, since a member with a lost or late response counts as down. */
+/** This says how long to recheck quorum before refusing the step, since a member with a lost or late response counts as down. */
 const QUORUM_RECHECK_MS = 20_000;
 /** A boot server's answer from up to this long ago may explain why a machine is silent. */
 const EARLIER_BOOT_MS = 60 * 60_000;
@@ -82,12 +82,12 @@ export class StepRun {
   readonly #awaitedPod: AwaitedPod;
   readonly #whileWaiting: ReturnType<NonNullable<StepDefinition['whileWaiting']>>;
   readonly #bootAnswer: ReturnType<BootServers['follow']> | undefined;
-  /** When something was last seen to change. */
+  /** This is when something was last seen to change. */
   #changedAt: number;
-  /** When the quorum check began to fail. */
+  /** This is when the quorum check began to fail. */
   #quorumFailingSince: number | undefined;
   readonly #clearing: NodeClearing;
-  /** True if the action is prepared but a gate was closed. Only the gates are polled until they open. */
+  /** This is true if the action is prepared but a gate was closed. Only the gates are polled until they open. */
   #isAtGate = false;
   /** The last observation. */
   #latestObservation: Observation | undefined;
@@ -190,7 +190,7 @@ export class StepRun {
     }
   }
 
-  /** The boot server is the only witness of a machine that does not answer yet. */
+  /** Adds to the wait what the boot server has seen. It is the only source of news about a machine that is still unreachable. */
   #withBootAnswer(wait: Wait): Wait {
     const seen = this.#latestObservation && nodeIn(this.#latestObservation, this.#deps.step.node ?? '');
     const answer = seen?.reached.kind === 'unreachable' && wait.isQueued === undefined && this.#bootAnswer?.();

@@ -165,7 +165,7 @@ function idleWaits(steps: readonly Step[]): readonly Step[] {
   return steps.filter(({ id }) => !after.has(id) && !before.has(id));
 }
 
-/** The nodes that an unattended run left cordoned. Cordons set by a user or a manual run do not count. */
+/** Returns the nodes that an unattended run left cordoned. Cordons set by a user or a manual run do not count. */
 export function begunNodes({ cluster, observation }: UnattendedInput): ReadonlySet<string> {
   const isBegun = (name: string): boolean =>
     isHolderOf(UNATTENDED_COMMAND, registeredNode(name, observation)?.cordonedBy);

@@ -33,7 +33,7 @@ import {
 import { wipeMarksOf } from '../step/wipes.ts';
 import { claimedPaths, claimsIn, type Place } from './claim-places.ts';
 
-/** The claims of a node that is both wiped and deleted are reported once. */
+/** Reports the data that the steps destroy. The claims of a node that is both wiped and deleted are reported once. */
 export function lostDataFindings(
   { wiping, deleting }: Readonly<Record<'wiping' | 'deleting', readonly Step[]>>,
   load: ClusterLoad,
@@ -101,14 +101,17 @@ export function wipedClaimFindings(
   ];
 }
 
-/** What an install erases of an earlier Talos, such as `EPHEMERAL` and `u-data`. Empty for any other step. */
+/** What an install erases of an earlier Talos, such as `EPHEMERAL` and `u-data`. The result is empty for any other step. */
 export function overwrittenVolumes(step: Step): readonly string[] {
   const { enrollsMachine, destroys } = traitsOf(step);
   const losses = enrollsMachine === true ? (destroys?.destroys ?? []) : [];
   return losses.flatMap((loss) => /^(EPHEMERAL|u-\S+) on /.exec(loss)?.[1] ?? []);
 }
 
-/** A machine in maintenance mode mounts nothing, so only the label of a partition that stays proves that a claim is safe. */
+/**
+ * Reports the PVCs on the disks that an install overwrites. A machine in maintenance mode mounts nothing, so only the label of a partition
+ * that stays proves that a claim is safe.
+ */
 export function overwrittenClaimFindings(step: Step, load: ClusterLoad, observation: Observation): readonly Finding[] {
   const name = step.node ?? '';
   const erased = overwrittenVolumes(step);
@@ -291,7 +294,7 @@ function hostPathUsers(
   return users;
 }
 
-/** For when the pods are unknown. `folders` is undefined if the node could not list its folders either. */
+/** Reports the wiped folders when the pods are unknown. `folders` is undefined if the node could not list its folders either. */
 export function wipedFolderFindings(
   step: Step,
   folders: readonly string[] | undefined,
@@ -310,7 +313,10 @@ export function wipedFolderFindings(
   );
 }
 
-/** The copy goes through the Talos API, so it works without Kubernetes. Only the archive form keeps the files' owners. */
+/**
+ * Returns the commands that copy the data first. The copy goes through the Talos API, so it works without Kubernetes. Only the archive
+ * form keeps the files' owners.
+ */
 function copyHint(node: string, paths: readonly string[], observation: Observation): string {
   const folders = paths.filter((path) => !path.startsWith('/dev/')).toSorted();
   if (folders.length === 0) return 'Copy the data first if you need it.';

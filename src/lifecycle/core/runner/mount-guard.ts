@@ -1,6 +1,6 @@
 /**
- * The one guard for a step that changes what lies at a mount path of a running node. Talos unmounts a volume that a pod uses, and mounts over
- * files, without an error. The pod keeps its old mount, and finds its data gone at its next start.
+ * This is the one guard for a step that changes what lies at a mount path of a running node. Talos unmounts a volume that a pod uses, and
+ * mounts over files, without an error. The pod keeps its old mount, and finds its data gone at its next start.
  */
 import { IchorError } from '../../../base/errors.ts';
 import { once } from '../../../base/once.ts';
@@ -30,7 +30,7 @@ export type MountArguments = {
   covers?: Texts;
   /** The claims and folders that lose their data. */
   takesFrom?: Texts;
-  /** Why the step is refused now. */
+  /** This says why the step is refused now. */
   inUse?: string;
 };
 
@@ -38,14 +38,14 @@ interface MountUse {
   readonly id: string;
   /** The step mounts the volume at a new path. */
   readonly isNew: boolean;
-  /** That path has files. */
+  /** That path already has files, which the volume would hide. */
   readonly isCovered: boolean;
   readonly owners: Texts;
-  /** Undefined if they are unknown. */
+  /** This is undefined if they are unknown. */
   readonly users: readonly { readonly name: string; readonly isEnding: boolean }[] | undefined;
 }
 
-/** Undefined if Kubernetes does not answer. */
+/** This is undefined if Kubernetes does not answer. */
 type ReadLoad = () => Promise<ClusterLoad | undefined>;
 
 /** A tree with more folders than this counts as data, even without a file. */
@@ -74,7 +74,10 @@ export async function withMountUse(plan: Plan, access: Access): Promise<Plan> {
   return { ...plan, steps, findings, ...(held.length > 0 && { held }) };
 }
 
-/** The plan keeps such steps, so that it can be reviewed while the application still runs. */
+/**
+ * Returns the refusal of steps that change a mount while pods use it. The plan keeps such steps, so that it can be reviewed while the
+ * application still runs.
+ */
 export function refusalUnderPods(steps: readonly Step[]): IchorError | undefined {
   const reasons = steps.flatMap(({ args: { inUse } }) => (typeof inUse === 'string' ? inUse : []));
   return reasons.length === 0 ? undefined : inUseError(reasons.join('; '));
@@ -176,7 +179,7 @@ async function readConfiguredUse(
   };
 }
 
-/** False for a volume that has failed, or whose disk is gone. Device-mapper devices are not among the disks. */
+/** Returns false for a volume that has failed, or whose disk is gone. Device-mapper devices are not among the disks. */
 export function isWorkingVolume(id: string, facts: NodeFacts | undefined): boolean {
   const { phase, disk } = (facts && valueOf(facts.volumes))?.find((volume) => volume.id === id) ?? {};
   if (phase !== 'ready') return false;

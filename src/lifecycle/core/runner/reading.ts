@@ -266,7 +266,7 @@ function toInvariantInput(input: PlanInput): InvariantInput {
   return { cluster: fleetOf(input), observation: input.observation, confirmed: input.confirmed ?? new Set() };
 }
 
-/** The invariants that these steps would violate. */
+/** Returns the invariants that these steps would violate. */
 export function violationsIn({ input, plan }: Reading, steps: readonly Step[]): readonly Violation[] {
   return violationsOf(steps, toInvariantInput(input), plan.consents);
 }

@@ -29,7 +29,7 @@ const IDLE_PAUSE_MS = 1_000;
 /** Extra rounds for an operation that first waits for machines and wipes them. */
 const PREPARING_ROUNDS = 3;
 
-/** Never rejects: the outcome is returned, and emitted as the last event. */
+/** Runs an operation. It never rejects: the outcome is returned, and emitted as the last event. */
 export async function runOperation(
   deps: RunDeps,
   operation: Operation,

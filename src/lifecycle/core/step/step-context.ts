@@ -1,4 +1,4 @@
-/** The tools passed to a step's action, and the action's result types. */
+/** Defines the tools passed to a step's action, and the action's result types. */
 import type { AddonInstaller, CniInGit } from '../../../addons/index.ts';
 import type { VolumeBackups } from '../../../backup/volumes/port.ts';
 import type { ProbeResult } from '../../../health/object-evidence.ts';
@@ -36,7 +36,7 @@ export interface GateCommands {
 export interface BootServers {
   /** Makes them boot the node from the network, also if they start later. */
   announceWipe(node: string): Promise<void>;
-  /** True if one of them acknowledges an order. Takes 15 seconds if none does. */
+  /** This is true if one of them acknowledges an order. Takes 15 seconds if none does. */
   isRunning?(signal: AbortSignal): Promise<boolean>;
   /** Returns a function that gives their last answer to the node. Answers from more than `lookBackMs` before this call are left out. */
   follow(node: string, lookBackMs: number): () => { readonly text: string; readonly hint: string } | undefined;
@@ -56,7 +56,7 @@ export interface StepTools {
   readonly confirmed: Confirmed;
   /** `--reboot-mode`, which overrides each node's own mode. */
   readonly rebootMode?: RebootMode | undefined;
-  /** Resolves once a new cluster's secrets are generated and included in the `rendered` configs. Absent if the secrets already exist. */
+  /** Resolves once a new cluster's secrets are generated and included in the `rendered` configs. It is absent if the secrets already exist. */
   readonly secretsMade?: Promise<void>;
   readonly machines?: NodeMachines;
   readonly powerOf?: PowerLookup | undefined;
@@ -70,7 +70,7 @@ export interface StepTools {
   /** Invalidates the cached Nodes. Call it after writing a Node. */
   readonly expireNodes?: () => void;
   readonly addons?: AddonInstaller | undefined;
-  /** Set only during a rotation. */
+  /** This is set only during a rotation. */
   readonly rotation?: Rotation | undefined;
   /** The CNI as the GitOps repository holds it. */
   readonly cniInGit?: (signal: AbortSignal) => Promise<CniInGit | undefined>;
@@ -84,11 +84,11 @@ export interface StepTools {
   /** Absent unless the cluster file has the feature `volume-backup`. */
   readonly volumeBackups?: VolumeBackups | undefined;
   readonly probes?: ProbeMemory;
-  /** Asks the doctor's rules why a pod probe fails. Undefined unless they know a cause that lasts. */
+  /** Asks the doctor's rules why a pod probe fails. It is undefined unless they know a cause that lasts. */
   readonly explainProbe?: (results: readonly ProbeResult[], signal: AbortSignal) => Promise<ProbeCause | undefined>;
   /** Records a written file, to be listed at the end of the run's output. */
   readonly noteSaved?: (file: SavedFile) => void;
-  /** The database that etcd starts from. Absent unless the run restores etcd. */
+  /** The database that etcd starts from. It is absent unless the run restores etcd. */
   readonly snapshot?: (StoredDatabase & Partial<DatabaseFile>) | undefined;
 }
 
@@ -111,7 +111,7 @@ export interface ProbeMemory {
   readonly keep?: (baseline: readonly ProbeResult[]) => Promise<void>;
   /** No closing probe has followed the baseline yet, as when a round was cut short. */
   isDue?: boolean;
-  /** When the current probe was first tried, in monotonic time. */
+  /** This is when the current probe was first tried, in monotonic time. */
   since?: number | undefined;
   /** How the last tries have failed, and how many of them in a row. */
   repeats?: { readonly faults: string; readonly count: number } | undefined;
@@ -169,6 +169,6 @@ export interface VipDrill {
   readonly address: string;
   readonly from: string;
   readonly to: string;
-  /** How long no API server answered at the address; 0 if no connection failed. */
+  /** This says how long no API server answered at the address; 0 if no connection failed. */
   readonly silentMs: number;
 }

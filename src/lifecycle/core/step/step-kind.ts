@@ -1,6 +1,6 @@
 /**
- * The interface between the engine and a step kind: the facts it reads, when it is done, when it may act, and its action. Judging is pure, so
- * "done" is always based on an observation.
+ * Defines the interface between the engine and a step kind: the facts it reads, when it is done, when it may act, and its action. Judging
+ * is pure, so "done" is always based on an observation.
  */
 import { IchorError, type IchorErrorCode } from '../../../base/errors.ts';
 import { counted } from '../../../base/plural.ts';
@@ -53,7 +53,7 @@ export interface Steadiness {
   readonly mark: string;
 }
 
-/** Whether the step may act in the observed state. */
+/** This says whether the step may act in the observed state. */
 export type Admission =
   | { readonly kind: 'go' }
   | { readonly kind: 'wait'; readonly waitingFor: string; readonly hint?: string };
@@ -69,7 +69,7 @@ export interface ObstacleContext extends Pick<
   readonly steps: readonly Step[];
 }
 
-/** Called after each observation that leaves the step waiting. A hint replaces that of the judgement. */
+/** This is called after each observation that leaves the step waiting. A hint replaces that of the judgement. */
 export type WhileWaiting = (
   observation: Observation,
   signal: AbortSignal,
@@ -89,22 +89,22 @@ export interface StepDefinition<S extends Step = Step> {
   readonly readsPlatform?: true;
   /** The step also needs the objects of Talos' own manifests. */
   readonly readsManifests?: true;
-  /** How long the step may take in all before it counts as failed. */
+  /** This says how long the step may take in all before it counts as failed. */
   readonly deadlineMs: number;
   /** The action gives up long before that deadline, and says so itself. */
   readonly hasOwnPatience?: true;
   /** Adds to or overrides the default traits of the step's impact. */
   traits?(step: S): Traits;
-  /** True if the step resolves this config difference. Defaults to the settings in its `sends` trait. */
+  /** This is true if the step resolves this config difference. It defaults to the settings in its `sends` trait. */
   settles?(step: S, difference: ConfigDifference, config: ConfigObservation): boolean;
   /**
-   * Set if the step sends the node a whole config. Such steps run one at a time, in the order of these values, because a config that an
-   * upgrade stages must survive until the boot.
+   * This is set if the step sends the node a whole config. Such steps run one at a time, in the order of these values, because a config
+   * that an upgrade stages must survive until the boot.
    */
   readonly sendsConfig?: 'first' | 'volumes' | 'other';
   /**
-   * Why the step is certain to be refused, although the plan's other steps run first. Asked for each plan of `apply`, so it changes nothing. The
-   * action checks again, since the cluster may change meanwhile.
+   * This says why the step is certain to be refused, although the plan's other steps run first. Asked for each plan of `apply`, so it
+   * changes nothing. The action checks again, since the cluster may change meanwhile.
    */
   obstacles?(step: S, context: ObstacleContext): readonly Obstacle[] | Promise<readonly Obstacle[]>;
   /** An imperative sentence without full stop. */
@@ -117,9 +117,9 @@ export interface StepDefinition<S extends Step = Step> {
   whileWaiting?(step: S, tools: StepTools, report: Report): WhileWaiting | undefined;
   /** Runs right before the node gets the config back that it had before this step. */
   beforeRevert?(this: void, step: S, context: StepContext, node: OpenNode): Promise<void>;
-  /** The way back of a step that installs an image. */
+  /** This reverts a step that installs an image. */
   readonly rollback?: Rollback<S>;
-  /** Absent for steps that only wait. */
+  /** This is absent for steps that only wait. */
   readonly action?: StepAction<S>;
   /**
    * Undoes or completes the action's side effects outside the node, however the step ends. `last` is the step's last observation. Resolves with
@@ -131,7 +131,7 @@ export interface StepDefinition<S extends Step = Step> {
 interface Rollback<S extends Step> {
   /** Throws if a guard forbids the rollback. Otherwise resolves with the call that boots the former image. */
   prepare(step: S, context: StepContext, node: OpenNode): Promise<() => Promise<ActionOutcome | void>>;
-  /** Judges the node after that boot. Undefined unless it still runs the step's image. */
+  /** Judges the node after that boot. It is undefined unless it still runs the step's image. */
   whyNotBack(step: S, node: NodeObservation): string | undefined;
 }
 
@@ -203,7 +203,7 @@ export function onlyWaits(step: Step): boolean {
 /** The traits that the `givesUpQuorum` argument adds to a step of any kind. */
 const GIVES_UP_QUORUM: Traits = { givesUpQuorum: true, sharesOutage: true, drains: false };
 
-/** The outcome that the kind declares, with the defaults of `does`, `change` and `erases`. */
+/** Returns the outcome that the kind declares, with the defaults of `does`, `change` and `erases`. */
 export function outcomeOf(step: Step): Outcome & Required<Pick<Outcome, 'does' | 'change'>> {
   const kind = kindOf(step);
   const { destroys, leavesCluster } = traitsOf(step);
@@ -224,7 +224,7 @@ export function shownActions(step: Step): readonly string[] {
   return actions.toSpliced(actions.indexOf('drain') + 1, 0, `back up ${counted(savesClaims.length, 'PVC')}`);
 }
 
-/** True if a planned step already sends this change. */
+/** Returns true if a planned step already sends this change. */
 export function isPlannedChange({ steps }: Draft, node: string, difference: ConfigDifference): boolean {
   return steps.some((step) => step.node === node && sends(step, difference));
 }
@@ -233,7 +233,7 @@ export function sends(step: Step, { place }: ConfigDifference): boolean {
   return place !== undefined && traitsOf(step).sends?.includes(place) === true;
 }
 
-/** True if this difference of the step's node is gone once the step is done. */
+/** Returns true if this difference of the step's node is gone once the step is done. */
 export function settlesDifference(step: Step, difference: ConfigDifference, config: ConfigObservation): boolean {
   return kindOf(step).settles?.(step, difference, config) ?? sends(step, difference);
 }
@@ -241,11 +241,11 @@ export function settlesDifference(step: Step, difference: ConfigDifference, conf
 export interface StepAction<S extends Step = Step> {
   /** `accepted` counts the accepted calls. Without `admit`, the step acts whenever it is due. */
   admit?(step: S, observation: Observation, accepted?: number): Admission;
-  /** How long a node may take to show the effect of a call; an earlier observation proves nothing. 5 s when absent. */
+  /** This says how long a node may take to show the effect of a call; an earlier observation proves nothing. 5 s when absent. */
   readonly settleMs?: number;
   /** Downloads what `run` needs, and resolves with its name. It runs beside the plan's precautions, so it must disturb nothing. */
   prefetch?(step: S, tools: StepTools, signal: AbortSignal): Promise<string | undefined>;
-  /** Makes the change. Called only while the step is judged as `due`: time alone never repeats a call. */
+  /** Makes the change. It is called only while the step is judged as `due`: time alone never repeats a call. */
   run(step: S, context: StepContext): Promise<ActionOutcome>;
 }
 
@@ -263,12 +263,12 @@ export function done(evidence: string): Judgement {
   return { kind: 'done', evidence };
 }
 
-/** Like `pending`, but signals that the step's action must run because its effect is missing. */
+/** Works like `pending`, but signals that the step's action must run because its effect is missing. */
 export function due(waitingFor: string, hint?: string): Judgement {
   return { kind: 'pending', waitingFor, ...(hint === undefined ? {} : { hint }), isDue: true };
 }
 
-/** Like `pending`, but the node reports a fault, so a timeout counts as a failure. */
+/** Works like `pending`, but the node reports a fault, so a timeout counts as a failure. */
 export function faulty(waitingFor: string, hint: string): Judgement {
   return { kind: 'pending', waitingFor, hint, isFault: true };
 }

@@ -1,4 +1,4 @@
-/** A step's declared properties. The engine and the invariants use these instead of kind names. */
+/** Defines the properties that a step declares. The engine and the invariants use these instead of the names of kinds. */
 import { compareVersions, tryParseVersion } from '../../../catalog/version.ts';
 import type { Erasure, Impact, Texts } from './step.ts';
 import type { ConsentAction } from '../consent/consent.ts';
@@ -17,7 +17,7 @@ export interface Traits {
    * limits do not apply. The operation announces the outage and asks for consent.
    */
   readonly sharesOutage?: boolean;
-  /** The consent needed if the node is the only etcd voter. Default: `reboot`. */
+  /** The consent needed if the node is the only etcd voter. The default is `reboot`. */
   readonly outage?: ConsentAction;
   /** The file allows this outage of the only etcd voter. It needs no consent, but a backup that outlives the node. */
   readonly isAllowedOutage?: boolean;
@@ -31,11 +31,11 @@ export interface Traits {
   readonly disruptsPods?: boolean;
   /** The step begins an outage of all nodes' pods that lasts this long, so every node's maintenance window must have room for it. */
   readonly beginsOutageMs?: number;
-  /** Such an outage ends only after this step, so no window holds it, and `--node` cannot leave it out. */
+  /** An outage of all pods ends only after this step, so no maintenance window delays it, and `--node` cannot leave it out. */
   readonly continuesOutage?: boolean;
   /** It reboots the node, and carries no setting: a wrong one would keep a node down that has just lost its data or its pod network. */
   readonly rebootsAlone?: boolean;
-  /** The step completes an edit that is sent, or that it waits for, so no window holds it by itself. */
+  /** The step completes an edit that is already sent or that it waits for, so no maintenance window delays it separately. */
   readonly completesEdit?: boolean;
   /** The step ends an outage that an earlier run began. The pod probe must pass, since a baseline would excuse every fault. */
   readonly restoresTraffic?: boolean;
@@ -77,7 +77,7 @@ export interface Traits {
   readonly setsVersion?: { readonly product: 'Talos' | 'Kubernetes'; readonly from: string; readonly to: string };
   /** After a failure, the node's former config undoes the step. An image also needs its kind's `rollback`. */
   readonly isRevertible?: boolean;
-  /** Why neither the step nor an earlier one on its node can be taken back, phrased to follow "since". */
+  /** This says why neither the step nor an earlier one on its node can be taken back, phrased to follow "since". */
   readonly lasts?: string | undefined;
   /** The step gives the node its former config, against the file. */
   readonly takesChangeBack?: boolean;
