@@ -40,9 +40,9 @@ export function parseAftereffects(annotations: Readonly<Record<string, string>>)
   if (written === undefined) return undefined;
 
   const known = written.entries.filter(isKnownEntry);
-  const entries = known.map((one) => {
-    const { from: _from, to: _to, ...withoutValues } = one;
-    return { ...(hasClearValues(one) ? withoutValues : one), text: withoutCommands(one.text) };
+  const entries = known.map((entry) => {
+    const { from: _from, to: _to, ...withoutValues } = entry;
+    return { ...(hasClearValues(entry) ? withoutValues : entry), text: withoutCommands(entry.text) };
   });
 
   return { bootId: written.bootId, entries, ...(known.some(hasClearValues) && { hasClearValues: true }) };
@@ -96,9 +96,9 @@ export function updateAftereffects(
 ): Promise<void> {
   return rewrite(node, options, (present) => {
     const all = present?.bootId === node.bootId ? present.entries : [];
-    const changed = change(all.filter(isKnownEntry)).map((one) => ({ ...one, ...DIGESTED }));
+    const changed = change(all.filter(isKnownEntry)).map((entry) => ({ ...entry, ...DIGESTED }));
 
-    return { bootId: node.bootId, entries: [...changed, ...all.filter((one) => !isKnownEntry(one))] };
+    return { bootId: node.bootId, entries: [...changed, ...all.filter((entry) => !isKnownEntry(entry))] };
   });
 }
 
@@ -118,7 +118,7 @@ async function rewrite(
   if (node === undefined) return;
 
   const written = readAnnotation(node.metadata.annotations ?? {});
-  const present = written && { ...written, entries: written.entries.map((one) => withDigests(one, digest)) };
+  const present = written && { ...written, entries: written.entries.map((entry) => withDigests(entry, digest)) };
   const next = change(present);
   const isEmpty = next === undefined || next.entries.length === 0;
   if (present === undefined && isEmpty) return;

@@ -21,7 +21,9 @@ export function aftereffectsIn({ kubernetesNode, bootId, config }: Facts): reado
   const record = kubernetesNode?.aftereffects;
   if (record === undefined || record.bootId !== bootId) return [];
   const pending = config?.transitions ?? [];
-  return record.entries.filter((entry) => !pending.some((one) => isSameSubject(one, entry) && one.to === entry.to));
+  return record.entries.filter(
+    (entry) => !pending.some((transition) => isSameSubject(transition, entry) && transition.to === entry.to),
+  );
 }
 
 /** Returns a clause for each setting that remains in effect until the next boot, without duplicates. */

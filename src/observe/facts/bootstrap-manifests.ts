@@ -11,7 +11,7 @@ export async function readBootstrapManifests(
   session: Pick<ResourceCalls, 'listResources'>,
   options: CallOptions,
 ): Promise<readonly Manifest[]> {
-  return (await session.listResources(MANIFESTS, options)).flatMap(objectsOf);
+  return (await session.listResources(MANIFESTS, options)).flatMap(manifestObjects);
 }
 
 /**
@@ -26,13 +26,13 @@ export async function readBuiltInManifests(
     /^(05-flannel|(01|1\d)-[a-z-]+)$/.test(metadata.id),
   );
   return new Map(
-    resources.map((resource) => [resource.metadata.id, parsed(resource.specYaml, () => objectsOf(resource))]),
+    resources.map((resource) => [resource.metadata.id, parsed(resource.specYaml, () => manifestObjects(resource))]),
   );
 }
 
 /** Caches parsed manifests: they seldom change, but a long-running service reads them on every poll. */
 const parsed = createMemo<readonly Manifest[]>(256);
 
-function objectsOf({ metadata: { id }, spec }: Resource): readonly Manifest[] {
+function manifestObjects({ metadata: { id }, spec }: Resource): readonly Manifest[] {
   return manifestsIn({ apiVersion: 'v1', kind: 'List', metadata: { name: id }, items: spec }, `manifest ${id}`);
 }

@@ -40,7 +40,7 @@ export function matchBundle(
     else if (uses.includes(false) && wanted !== undefined && usesBundle(wanted, name, bundle)) different.push(name);
   }
   const strays = same.flatMap((secret) =>
-    strayIssuers(configs[0] ?? '', secret, { known: valuesIn(bundle, secret), wanted }).map((pem) => ({
+    strayIssuers(configs[0] ?? '', secret, { known: acceptedValues(bundle, secret), wanted }).map((pem) => ({
       secret,
       sha256: fingerprint(pem),
     })),
@@ -49,13 +49,13 @@ export function matchBundle(
 }
 
 function usesBundle(config: string, name: SecretName, bundle: SecretsBundle): boolean | undefined {
-  if (name !== 'secrets-key') return usesOneOf(config, name, valuesIn(bundle, name));
+  if (name !== 'secrets-key') return usesOneOf(config, name, acceptedValues(bundle, name));
   const encrypting = secretsKeysIn(configValues(config) ?? [])[0]?.secret;
   return encrypting === undefined ? undefined : encryptionKeysOf(bundle).some(({ secret }) => secret === encrypting);
 }
 
 /** Returns the secret's current value in the bundle, plus its new value during a rotation. */
-function valuesIn(bundle: SecretsBundle, name: SecretName): readonly SecretValue[] {
+function acceptedValues(bundle: SecretsBundle, name: SecretName): readonly SecretValue[] {
   return [secretIn(bundle, name), bundle.ichor?.rotation?.next[name]].filter((value) => value !== undefined);
 }
 

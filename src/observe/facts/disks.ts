@@ -30,7 +30,7 @@ export async function readDisks(session: TalosNodeSession, options: CallOptions)
   return disks.map((disk) => {
     const heldBy = all.filter(({ secondaryDisks }) => secondaryDisks.includes(disk.name)).map(({ name }) => name);
     return {
-      ...diskOf(disk, volumes, unknownPartitions(disk.name, volumes, devices)),
+      ...toObservedDisk(disk, volumes, unknownPartitions(disk.name, volumes, devices)),
       ...(heldBy.length > 0 && { heldBy }),
     };
   });
@@ -65,12 +65,16 @@ function unknownPartitions(
     .map(({ name }) => ({ devPath: `/dev/${name}`, kind: 'partition', parentDevPath: `/dev/${disk}` }));
 }
 
-function diskOf(disk: Disk, volumes: readonly DiscoveredVolume[], unknown: readonly ContentRow[]): ObservedDisk {
+function toObservedDisk(
+  disk: Disk,
+  volumes: readonly DiscoveredVolume[],
+  unknown: readonly ContentRow[],
+): ObservedDisk {
   const { name, sizeBytes, symlinks } = disk;
   const devPath = disk.devPath || `/dev/${name}`;
   const free = largestGapBytes(devPath, { partitions: volumes, diskSizes: new Map([[devPath, sizeBytes]]) });
   // Partitions show that a disk has Talos, but not to which cluster it belongs.
-  const rows = [...volumes.map(rowOf), ...unknown];
+  const rows = [...volumes.map(toContentRow), ...unknown];
   const foreign = foreignContent(devPath, rows, { isOwn: false }).filter(({ kind }) => kind !== 'talos');
   const iso = volumes.find((volume) => volume.content === 'iso9660' && [volume.name, volume.parent].includes(name));
   return {
@@ -112,7 +116,7 @@ function operatingSystemOn(disk: string, volumes: readonly DiscoveredVolume[]): 
   return types.every((type) => LOADER_TYPES.has(type) || MAC_DATA_TYPE.test(type)) ? 'possible' : 'likely';
 }
 
-function rowOf(volume: DiscoveredVolume): ContentRow {
+function toContentRow(volume: DiscoveredVolume): ContentRow {
   return {
     devPath: volume.devPath || `/dev/${volume.name}`,
     kind: volume.type === 'partition' ? 'partition' : 'disk',

@@ -36,6 +36,8 @@ export async function readQuota(session: TalosNodeSession, options: CallOptions)
 /** Returns the etcd quota, in bytes, under this machine config. */
 export function quotaOf(config: string): number {
   const documents = etcdAsFields(configValues(config) ?? []);
-  const quotas = documents.map((one) => Number(valueAt(one, 'cluster', 'etcd', 'extraArgs', 'quota-backend-bytes')));
+  const quotas = documents.map((document) =>
+    Number(valueAt(document, 'cluster', 'etcd', 'extraArgs', 'quota-backend-bytes')),
+  );
   return quotas.find((bytes) => bytes > 0) ?? DEFAULT_QUOTA_BYTES;
 }

@@ -30,7 +30,7 @@ export const ineffectiveFact: FactReaders<'ineffective' | 'bootMedium'> = {
     remaining.set(wantedConfig, {
       ...active,
       comparisons: comparisons.filter(
-        ({ name, readBack }) => readBack.isKernelState ?? found.some((one) => one.readBack === name),
+        ({ name, readBack }) => readBack.isKernelState ?? found.some((setting) => setting.readBack === name),
       ),
     });
     return read(found, 'MachineConfigs, and the resources that Talos derives from them');
@@ -65,7 +65,7 @@ async function readLive({ session, options }: FactSource, comparisons: readonly 
     const found =
       id === undefined
         ? await session.listResources(kind, options)
-        : [await session.getResource({ ...kind, id }, options)].filter((one) => one !== undefined);
+        : [await session.getResource({ ...kind, id }, options)].filter((resource) => resource !== undefined);
     return [name, found] as const;
   });
   return new Map(await Promise.all(lists));

@@ -52,7 +52,10 @@ async function readStaticPodStates(source: FactSource): Promise<readonly Kuberne
       ...(status?.image === undefined ? {} : { runningImage: status.image }),
       isReady: status?.isReady === true,
       ...(why === undefined ? {} : { why }),
-      flags: flagsOf(COMPONENTS[name], [...listField(container, 'command'), ...listField(container, 'args')]),
+      flags: parseComponentFlags(COMPONENTS[name], [
+        ...listField(container, 'command'),
+        ...listField(container, 'args'),
+      ]),
     };
   });
 }
@@ -65,7 +68,7 @@ async function readKubeletState(
   const wantedImage = textField(spec, 'image');
   if (wantedImage === undefined) return [];
   const config: Fields = fieldsOf(spec['config']);
-  const flags = flagsOf('kubelet', listField(spec, 'args'));
+  const flags = parseComponentFlags('kubelet', listField(spec, 'args'));
   const gates = [...flags.gates, ...Object.keys(fieldsOf(config['featureGates']))];
   return [{ name: 'kubelet', wantedImage, flags: { ...flags, gates } }];
 }
@@ -86,7 +89,7 @@ async function readKubeProxyState(
 }
 
 /** Extracts a component's flags from its command line, in which a flag may be repeated. */
-function flagsOf(component: ComponentFlags['component'], command: readonly unknown[]): ComponentFlags {
+function parseComponentFlags(component: ComponentFlags['component'], command: readonly unknown[]): ComponentFlags {
   const args = command.map(String).flatMap((text) => {
     const [, name, value = ''] = /^--([^=]+)(?:=(.*))?$/s.exec(text) ?? [];
     return name === undefined ? [] : [{ name, value }];

@@ -26,7 +26,7 @@ export function belongToSameMachine(one: KubernetesNodeObservation, other: Kuber
 /** Returns true if an unfinished rename has left a machine with two Nodes. */
 export function hasSecondNode({ kubernetes }: Observation): boolean {
   const nodes = valueOf(kubernetes)?.nodes ?? [];
-  return nodes.some((one) => !one.ready && nodes.some((other) => other !== one && belongToSameMachine(one, other)));
+  return nodes.some((node) => !node.ready && nodes.some((other) => other !== node && belongToSameMachine(node, other)));
 }
 
 /**

@@ -93,12 +93,12 @@ export async function readKernelArgs(
   if (found === undefined || found.cmdline === '') return undefined;
   return {
     commandLine: found.cmdline.split(/\s+/).filter(Boolean).map(shownArgument),
-    ...(schematicText !== undefined && knownArguments(schematicText, () => argumentsOf(schematicText))),
+    ...(schematicText !== undefined && knownArguments(schematicText, () => schematicArguments(schematicText))),
   };
 }
 
 /** Returns nothing if the schematic cannot be parsed, as with unknown keys from a newer Image Factory. */
-function argumentsOf(schematicText: string): Omit<KernelArguments, 'commandLine'> {
+function schematicArguments(schematicText: string): Omit<KernelArguments, 'commandLine'> {
   try {
     const schematic = parseSchematic(schematicText);
     const ofSchematic = (schematic.customization?.extraKernelArgs ?? []).map(shownArgument);

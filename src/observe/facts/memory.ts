@@ -43,7 +43,7 @@ export async function readMemorySizes(
     readAll(session, memoryModuleKind, options),
     readKernelTotal(session, options),
   ]);
-  const ofModules = modules.reduce((total, one) => total + one, 0);
+  const ofModules = modules.reduce((total, bytes) => total + bytes, 0);
   if (ofModules === 0 && ofKernel === 0) return undefined;
 
   return { installedBytes: ofModules || ofKernel, usableBytes: ofKernel || ofModules };

@@ -37,7 +37,9 @@ export function missingEndpoint(cluster: Cluster, observation: Observation): Mis
   if (host === cluster.network.vip) {
     // kube-vip gets the VIP once every control plane excludes the VIP from its own addresses, within the same round.
     const hasVip = hasKubeVip(cluster)
-      ? planes.every(({ name }) => differencesOf(name)?.some((one) => addsVipExclusion(host, one)) !== true)
+      ? planes.every(
+          ({ name }) => differencesOf(name)?.some((difference) => addsVipExclusion(host, difference)) !== true,
+        )
       : planes.some(({ name }) => differencesOf(name)?.some(addsVip) === false);
     return hasVip
       ? undefined

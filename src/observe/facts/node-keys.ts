@@ -78,7 +78,7 @@ function droppedTaints(running: string, wanted: string): Keys {
   const [had = [], has = []] = [running, wanted].map(
     (config) => effectiveConfig(configValues(config) ?? []).kubernetes.taints,
   );
-  const dropped = had.filter(({ key }) => !has.some((one) => one.key === key));
+  const dropped = had.filter(({ key }) => !has.some((wantedTaint) => wantedTaint.key === key));
   return Object.fromEntries(dropped.map((taint) => [taint.key, taintText(taint)]));
 }
 
@@ -139,7 +139,7 @@ export function compareNodeKeys(spec: NodeSpec, wanted: NodeKeys, node: Kubernet
     const dropped = Object.entries(kind === 'taints' ? (wanted.registered ?? {}) : {})
       .filter(([key, value]) => present[key] === value && wanted.taints[key] === undefined)
       .map(([key, value]): NodeDrift => ({ kind: 'not-brought', what: 'taint', key, present: value }));
-    return [...dropped, ...compareKeys(kind, present).filter(({ key }) => !dropped.some((one) => one.key === key))];
+    return [...dropped, ...compareKeys(kind, present).filter(({ key }) => !dropped.some((taint) => taint.key === key))];
   });
 
   function compareKeys(kind: KeyKind, present: Keys): readonly NodeDrift[] {

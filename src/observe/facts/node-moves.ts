@@ -53,14 +53,15 @@ export function movesOf(cluster: Cluster, observation: Observation): readonly No
 /** Returns whether the cluster file removes this static address, alone or with Ichor's whole link document. */
 function removesAddress({ facts }: NodeObservation, address: string): boolean {
   return (valueOf(facts.config)?.differences ?? []).some(
-    (one) =>
-      one.change === 'removed' &&
-      one.mayGo === true &&
-      (PRIMARY_LINK.is(one) || (LINK_ADDRESSES.has(one) && ipsIn(one.from ?? '').includes(address))),
+    (difference) =>
+      difference.change === 'removed' &&
+      difference.mayGo === true &&
+      (PRIMARY_LINK.is(difference) ||
+        (LINK_ADDRESSES.has(difference) && parseIps(difference.from ?? '').includes(address))),
   );
 }
 
-function ipsIn(shown: string): readonly string[] {
+function parseIps(shown: string): readonly string[] {
   return shown.match(/[\da-f.:]+(?=\/)/g) ?? [];
 }
 

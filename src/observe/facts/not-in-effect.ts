@@ -170,7 +170,7 @@ async function servicesAwaitingRestart(
     ...extensions.map(({ metadata }) => ({ id: `ext-${metadata.id}`, at: metadata.updatedMs })),
   ];
   return changes.flatMap(({ id, at }) => {
-    const service = services.find((one) => one.id === id);
+    const service = services.find((candidate) => candidate.id === id);
     // An extension's config document may exist before the extension is installed.
     if (service === undefined) return [];
     const startedAt = serviceStartTime(service);

@@ -12,13 +12,13 @@ export async function readPartitions(
   session: TalosNodeSession,
   options: CallOptions,
 ): Promise<readonly DiscoveredVolume[]> {
-  const withOffset = async (one: DiscoveredVolume): Promise<DiscoveredVolume> => {
-    if (one.offsetBytes !== 0 || one.parentDevPath === '') return one;
+  const withOffset = async (partition: DiscoveredVolume): Promise<DiscoveredVolume> => {
+    if (partition.offsetBytes !== 0 || partition.parentDevPath === '') return partition;
     try {
-      const start = Buffer.from(await session.readFile(`/sys/class/block/${one.name}/start`, options)).toString();
-      return /^\d+\s*$/.test(start) ? { ...one, offsetBytes: Number(start) * SYSFS_SECTOR_BYTES } : one;
+      const start = Buffer.from(await session.readFile(`/sys/class/block/${partition.name}/start`, options)).toString();
+      return /^\d+\s*$/.test(start) ? { ...partition, offsetBytes: Number(start) * SYSFS_SECTOR_BYTES } : partition;
     } catch (reason) {
-      if (isTalosError(reason)) return one;
+      if (isTalosError(reason)) return partition;
       throw reason;
     }
   };

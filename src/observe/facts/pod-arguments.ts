@@ -22,9 +22,11 @@ export function unappliedArguments({ name, wanted }: Manifest, config: Effective
 
   const isApplied = (argument: string, values: readonly string[]): boolean => {
     const prefix = `--${argument}=`;
-    const present = entriesOf(words.filter((word) => word.startsWith(prefix)).map((word) => word.slice(prefix.length)));
+    const present = listEntries(
+      words.filter((word) => word.startsWith(prefix)).map((word) => word.slice(prefix.length)),
+    );
 
-    return entriesOf(values).every((entry) => present.includes(entry));
+    return listEntries(values).every((entry) => present.includes(entry));
   };
 
   return Object.entries(config.kubernetes.parts[COMPONENT_KEYS[name]].args)
@@ -32,7 +34,7 @@ export function unappliedArguments({ name, wanted }: Manifest, config: Effective
     .map(([argument]) => argument);
 }
 
-function entriesOf(values: readonly string[]): readonly string[] {
+function listEntries(values: readonly string[]): readonly string[] {
   return values
     .flatMap((value) => value.split(','))
     .map((entry) => entry.trim())

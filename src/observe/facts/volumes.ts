@@ -30,7 +30,7 @@ export async function readVolumes(session: TalosNodeSession, options: CallOption
     mountedAt: new Map(mounts.map(({ volume, target }) => [volume, target])),
   };
   // Skip Talos' internal directories, overlays and links, whose ids are paths.
-  const declared = statuses.filter(({ id }) => !id.startsWith('/')).map((status) => volumeOf(status, table));
+  const declared = statuses.filter(({ id }) => !id.startsWith('/')).map((status) => toObservedVolume(status, table));
   const known = new Set(declared.map(({ id }) => id));
   return [...declared, ...partitions.flatMap((partition) => undeclaredVolume(partition, known, table))];
 }
@@ -39,7 +39,7 @@ interface Table extends PartitionTable {
   readonly mountedAt: ReadonlyMap<string, string>;
 }
 
-function volumeOf(status: VolumeStatus, table: Table): ObservedVolume {
+function toObservedVolume(status: VolumeStatus, table: Table): ObservedVolume {
   // Talos may omit a failed volume's location although its partition exists.
   const own = table.partitions.find(
     ({ partitionLabel, devPath }) => partitionLabel === status.id && ['', devPath].includes(status.location),
@@ -140,5 +140,7 @@ function undeclaredVolume(
 
 /** Returns the ids of the user volumes that are folders on EPHEMERAL, and so are erased with it. */
 export function directoryVolumes(volumes: readonly ObservedVolume[]): readonly string[] {
-  return volumes.filter((one) => one.id.startsWith('u-') && storedType(one) === 'directory').map(({ id }) => id);
+  return volumes
+    .filter((volume) => volume.id.startsWith('u-') && storedType(volume) === 'directory')
+    .map(({ id }) => id);
 }

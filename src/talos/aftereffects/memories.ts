@@ -46,9 +46,9 @@ const BEHAVIOURS: Readonly<Record<Memory, Behaviour>> = {
   // Talos loads a module once, and never unloads it (runtime/kernel_module_spec.go).
   module: {
     values: ({ legacy, all }) =>
-      [...listAt(legacy, 'machine', 'kernel', 'modules'), ...all('KernelModuleConfig')].map((one) => [
-        (textAt(one, 'name') ?? '').replaceAll('-', '_'),
-        textsAt(one, 'parameters').join(' '),
+      [...listAt(legacy, 'machine', 'kernel', 'modules'), ...all('KernelModuleConfig')].map((entry) => [
+        (textAt(entry, 'name') ?? '').replaceAll('-', '_'),
+        textsAt(entry, 'parameters').join(' '),
       ]),
     consequences: ({ key, from = '', to = from, isUnloaded }) =>
       isUnloaded === true || from === to ? [] : [stays(`the loaded module ${key} keeps its old parameters`)],
@@ -63,7 +63,8 @@ const BEHAVIOURS: Readonly<Record<Memory, Behaviour>> = {
       if (link === undefined || transition.to !== undefined) return transition;
       const successor = after.effective.links.find(
         ({ selector, addresses }) =>
-          describeSelector(selector) === transition.key || addresses.some((one) => link.addresses.includes(one)),
+          describeSelector(selector) === transition.key ||
+          addresses.some((address) => link.addresses.includes(address)),
       );
       return successor?.mtu !== undefined || (link.isVirtual && successor === undefined) ? undefined : transition;
     },

@@ -115,7 +115,7 @@ export function erasedBy({ erases, node, loss }: Consent): string | undefined {
 
 /** Returns the consents' losses, for display. Nodes that lose the same data share a sentence. */
 export function lossSentences(consents: readonly Consent[]): readonly string[] {
-  return [...groupBy(consents, (one) => erasedBy(one) ?? one.loss)].flatMap(([data, alike]) => {
+  return [...groupBy(consents, (consent) => erasedBy(consent) ?? consent.loss)].flatMap(([data, alike]) => {
     const isPlain = alike.every(({ node = '', loss }) => loss === dataLoss(node, data).loss);
     if (!isPlain) return [...new Set(alike.map(({ loss }) => loss))];
     const nodes = [...new Set(alike.map(({ node }) => node))];

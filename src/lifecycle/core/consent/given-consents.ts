@@ -74,11 +74,11 @@ export class GivenConsents {
     for (const [typed, meanings] of this.#meanings) {
       const meant = consents.filter((consent) => meanings.includes(consentToken(consent)));
       const words = [...new Set(meant.map(consentToken))];
-      const kinds = new Set(words.map(kindOf));
+      const kinds = new Set(words.map(consentGroup));
       if (kinds.size === 1)
         this.#setMeanings(
           typed,
-          meanings.filter((token) => kinds.has(kindOf(token))),
+          meanings.filter((token) => kinds.has(consentGroup(token))),
         );
       if (kinds.size > 1)
         return new IchorError(
@@ -119,7 +119,7 @@ export class GivenConsents {
  * Returns the group in which a consent is counted. `interrupt` and `reboot` count as one kind: on the only control plane, both risk a few
  * minutes of downtime.
  */
-function kindOf(token: string): string {
+function consentGroup(token: string): string {
   return token.replace(/^interrupt:/, 'reboot:');
 }
 

@@ -92,7 +92,7 @@ export async function assessOnce(deps: AssessDeps, checksMs: number, known?: Pla
     findings: plan.findings,
     // A run has printed them with its plan.
     clusterFindings: deps.findPending === undefined ? undefined : clusterFindings(plan, observation),
-    kubernetesUpgrade: upgradeIn(plan),
+    kubernetesUpgrade: plannedKubernetesUpgrade(plan),
     closedWindows: closedWindows(input.cluster, observation),
     sealedNodes: sealedNodes(input.cluster, observation),
   });
@@ -116,7 +116,7 @@ function sealedNodes(cluster: Cluster, { nodes }: Observation): Evidence['sealed
   return sealed.length === 0 ? undefined : sealed.map(({ name }) => name);
 }
 
-function upgradeIn({ steps, held = [] }: Plan): Evidence['kubernetesUpgrade'] {
+function plannedKubernetesUpgrade({ steps, held = [] }: Plan): Evidence['kubernetesUpgrade'] {
   const upgrades = (step: Step): boolean => traitsOf(step).upgrades === 'kubernetes';
   if (steps.some(upgrades)) return 'now';
   return held.some(({ step }) => upgrades(step)) ? 'window' : undefined;

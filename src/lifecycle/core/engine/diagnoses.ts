@@ -70,7 +70,8 @@ export class Diagnoses {
       final: [],
     };
     const keyOf = ({ all }: RunCauses): string => JSON.stringify(all.map(({ rule, nodes }) => [rule, nodes]));
-    const isSame = this.#recent.length > 0 && this.#recent.slice(0, 2).every((one) => keyOf(one) === keyOf(causes));
+    const isSame =
+      this.#recent.length > 0 && this.#recent.slice(0, 2).every((diagnosis) => keyOf(diagnosis) === keyOf(causes));
     this.#pauseMs = isSame ? Math.min(2 * this.#pauseMs, MAX_PAUSE_MS) : DIAGNOSIS_PAUSE_MS;
     this.#recent = [{ ...causes, startedAt }, ...this.#recent].slice(0, KEPT);
   }

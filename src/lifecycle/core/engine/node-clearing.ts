@@ -414,7 +414,9 @@ function lostVolume(
   if (now === undefined) return before.length === 0 ? undefined : 'its volumes could not be read';
   const lost = now.find(
     ({ id, phase }) =>
-      phase !== 'ready' && phase !== 'undeclared' && before.some((one) => one.id === id && one.phase === 'ready'),
+      phase !== 'ready' &&
+      phase !== 'undeclared' &&
+      before.some((earlier) => earlier.id === id && earlier.phase === 'ready'),
   );
   return lost === undefined
     ? undefined

@@ -62,7 +62,7 @@ export class NodeCommands {
     return runAfter({ ...this.#gatedNode(this.#deps.node, registeredAs, signal), begun: this.#startedGates });
   }
 
-  /** This is called when the step ends. Runs the `after` commands if the node never went down; otherwise they wait for its return. */
+  /** This is called when the step ends. It runs the `after` commands if the node never went down; otherwise they wait for its return. */
   async end(mayBeDown: boolean): Promise<void> {
     const { clock, node, report } = this.#deps;
     if (!mayBeDown && this.#registeredAs !== undefined) {

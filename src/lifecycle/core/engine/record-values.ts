@@ -45,13 +45,13 @@ function settingCandidates({ seen, form, digest }: ValuesInput): readonly Candid
   return [...settingValuesIn(form)].map(([id, value]) => [
     id,
     value,
-    open.size === 0 || !enclosingIds(id).some((one) => open.has(digest(one))),
+    open.size === 0 || !enclosingIds(id).some((enclosing) => open.has(digest(enclosing))),
   ]);
 }
 
 function imageCandidates({ seen, image }: ValuesInput): readonly Candidate[] {
   if (image === undefined) return [[IMAGE_ID, '', true]];
-  const { extensions, kernelArgs } = partsOf(seen);
+  const { extensions, kernelArgs } = runningImageParts(seen);
   const compared = nodeImageDrift(seen, image);
   const isApplied = isFactoryImage(image)
     ? compared.kind === 'same' ||
@@ -66,17 +66,19 @@ function imageCandidates({ seen, image }: ValuesInput): readonly Candidate[] {
     ...[...added, ...kept, ...unlisted].map((name): Candidate => [extensionId(name), true, !added.includes(name)]),
     ...(image.kernelArgs ?? image.listed?.kernelArgs ?? [])
       .map(shownArgument)
-      .map((one): Candidate => [argumentId(one), true, kernelArgs.includes(one)]),
+      .map((argument): Candidate => [argumentId(argument), true, kernelArgs.includes(argument)]),
   ];
 }
 
 /** What the file has dropped stays applied until the node runs without it. */
 function unwantedParts({ seen, before }: ValuesInput): readonly string[] {
-  const { extensions, kernelArgs } = partsOf(seen);
+  const { extensions, kernelArgs } = runningImageParts(seen);
   return [...extensions.map(extensionId), ...kernelArgs.map(argumentId)].flatMap((id) => before?.entryOf(id) ?? []);
 }
 
-function partsOf({ facts }: NodeObservation): Readonly<Record<'extensions' | 'kernelArgs', readonly string[]>> {
+function runningImageParts({
+  facts,
+}: NodeObservation): Readonly<Record<'extensions' | 'kernelArgs', readonly string[]>> {
   return {
     extensions: diffExtensions(valueOf(facts.extensions) ?? [], []).removed,
     kernelArgs: valueOf(facts.kernelArgs)?.commandLine ?? [],

@@ -11,22 +11,22 @@ export class ReturningCrashes {
   #since = new Map<string, number>();
 
   constructor(before: readonly NodeProblem[]) {
-    this.#before = new Set(before.filter(({ kind, isHandover }) => kind === 'crash' && !isHandover).map(keyOf));
+    this.#before = new Set(before.filter(({ kind, isHandover }) => kind === 'crash' && !isHandover).map(problemKey));
   }
 
   /** Call with each reading since the reboot. Returns a crash that has been back for long enough. */
   lasting(problems: readonly NodeProblem[], needed: readonly string[], now: number): NodeProblem | undefined {
-    const back = problems.filter((problem) => this.#before.has(keyOf(problem)));
-    this.#since = new Map(back.map(keyOf).map((key) => [key, this.#since.get(key) ?? now]));
+    const back = problems.filter((problem) => this.#before.has(problemKey(problem)));
+    this.#since = new Map(back.map(problemKey).map((key) => [key, this.#since.get(key) ?? now]));
     return back.find(
       (problem) =>
-        now - (this.#since.get(keyOf(problem)) ?? now) >=
+        now - (this.#since.get(problemKey(problem)) ?? now) >=
         (needed.includes(problem.service ?? '') ? NEEDED_MS : OTHER_MS),
     );
   }
 }
 
 /** Addresses, indexes and times differ from one start to the next. */
-function keyOf({ kind, service, message }: NodeProblem): string {
+function problemKey({ kind, service, message }: NodeProblem): string {
   return `${kind} ${service} ${message.replaceAll(/\w*\d\w*/g, '#')}`;
 }

@@ -96,7 +96,7 @@ export class RunLease {
     }
   }
 
-  /** This is called with each observation. Acquires the Lease once a new, repaired or restored cluster accepts writes. */
+  /** This is called with each observation. It acquires the Lease once a new, repaired or restored cluster accepts writes. */
   async follow(observation: Observation, signal: AbortSignal): Promise<void> {
     const { clock, lock } = this.#deps;
     if (!this.#isWanted || lock.latest?.kind === 'held' || !clusterAcceptsWrites(observation)) return;

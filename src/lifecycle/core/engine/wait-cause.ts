@@ -237,7 +237,7 @@ export class WaitCauses {
       const session = withReadCache(node.session);
       const reported = await readNodeProblems(session, node.options);
       this.#bootWaits = serviceWaits(await session.serviceList(node.options)).join('; ') || undefined;
-      return isPlannedOutage(this.#step) ? reported.filter((one) => !followsFromOutage(one)) : reported;
+      return isPlannedOutage(this.#step) ? reported.filter((problem) => !followsFromOutage(problem)) : reported;
     } catch {
       signal.throwIfAborted();
       return [];

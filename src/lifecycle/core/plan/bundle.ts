@@ -59,15 +59,17 @@ export function strayCas({
   const all = nodes.flatMap(({ node, facts }) =>
     (valueOf(facts.bundleMatch)?.strays ?? []).map((stray) => ({ ...stray, node })),
   );
-  return [...new Map(all.map((one) => [`${one.secret} ${one.sha256}`, one])).values()].map(({ secret, sha256 }) => {
-    const names = all.filter((one) => one.secret === secret && one.sha256 === sha256).map(({ node }) => node);
-    const finding: HintedFinding = {
-      ...byRule('stray-ca'),
-      message: `${nodeListWithVerb(names, 'accept')} another ${SECRET_TITLES[secret]} (SHA-256 ${sha256}) that is in neither the bundle nor the cluster file`,
-      hint: `If somebody has begun a rotation, finish it with their bundle. Otherwise \`ichor rotate ${secret}\` or \`ichor rotate all\` removes the extra CA. To keep that CA, add it to the cluster file with a patch.`,
-    };
-    return { secret, finding };
-  });
+  return [...new Map(all.map((stray) => [`${stray.secret} ${stray.sha256}`, stray])).values()].map(
+    ({ secret, sha256 }) => {
+      const names = all.filter((stray) => stray.secret === secret && stray.sha256 === sha256).map(({ node }) => node);
+      const finding: HintedFinding = {
+        ...byRule('stray-ca'),
+        message: `${nodeListWithVerb(names, 'accept')} another ${SECRET_TITLES[secret]} (SHA-256 ${sha256}) that is in neither the bundle nor the cluster file`,
+        hint: `If somebody has begun a rotation, finish it with their bundle. Otherwise \`ichor rotate ${secret}\` or \`ichor rotate all\` removes the extra CA. To keep that CA, add it to the cluster file with a patch.`,
+      };
+      return { secret, finding };
+    },
+  );
 }
 
 const MAX_NAMES = 5;

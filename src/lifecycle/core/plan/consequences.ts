@@ -33,21 +33,26 @@ export function withConsequences(plan: Plan, input: Input, { canStop }: { readon
   const steps = [...plan.steps, ...(plan.held ?? []).map(({ step }) => step)];
   const ofFile = markAccepted(input.cluster, findingsAboutSteps({ ...plan, steps }, input));
   // `--node` may have removed the steps that a finding is about.
-  const ofPlanner = [...plan.findings, ...(plan.accepted ?? [])].flatMap((one): readonly Finding[] => {
-    const stops = one.stops?.filter((id) => steps.some((step) => step.id === id));
-    return stops?.length === 0 ? [] : [{ ...one, ...optional('stops', stops) }];
+  const ofPlanner = [...plan.findings, ...(plan.accepted ?? [])].flatMap((finding): readonly Finding[] => {
+    const stops = finding.stops?.filter((id) => steps.some((step) => step.id === id));
+    return stops?.length === 0 ? [] : [{ ...finding, ...optional('stops', stops) }];
   });
   // The planner has seen the machine, so its finding replaces the file's.
-  const added = ofFile.filter((one) => !ofPlanner.some((own) => replaces(own, one)));
-  const all = [...ofPlanner, ...added].map((one) => (canStop && !isAccepted(one) ? one : withoutStop(one)));
+  const added = ofFile.filter((finding) => !ofPlanner.some((own) => replaces(own, finding)));
+  const all = [...ofPlanner, ...added].map((finding) =>
+    canStop && !isAccepted(finding) ? finding : withoutStop(finding),
+  );
   const wipes = steps.some((step) => traitsOf(step).destroys !== undefined);
-  const isPrinted = (one: Finding): boolean => !isAccepted(one) || (wipes && predictsFailure(RULES.get(one.rule)));
-  const accepted = all.filter((one) => !isPrinted(one));
+  const isPrinted = (finding: Finding): boolean =>
+    !isAccepted(finding) || (wipes && predictsFailure(RULES.get(finding.rule)));
+  const accepted = all.filter((finding) => !isPrinted(finding));
   const { accepted: _, ...rest } = plan;
   return {
     ...rest,
     steps: canStop ? awaitingPremises(plan.steps, all, input.cluster) : plan.steps,
-    findings: all.filter(isPrinted).map((one) => (isAccepted(one) ? { ...one, severity: 'warning' } : one)),
+    findings: all
+      .filter(isPrinted)
+      .map((finding) => (isAccepted(finding) ? { ...finding, severity: 'warning' } : finding)),
     ...optional('accepted', accepted.length > 0 ? accepted : undefined),
   };
 }

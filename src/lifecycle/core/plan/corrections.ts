@@ -19,7 +19,9 @@ export function whyCorrectionWaits(
     return 'it installs the image of a patch with `extraMounts`, which Ichor up to 0.6.0 overlooked';
   const config = valueOf(seen.facts.config);
   const added =
-    config?.differences.filter((one) => one.change === 'added' && settlesDifference(step, one, config)) ?? [];
+    config?.differences.filter(
+      (difference) => difference.change === 'added' && settlesDifference(step, difference, config),
+    ) ?? [];
   if (added.length === 0) return undefined;
   const omitted = omittedSettings(node).find((name) =>
     added.some(({ document, path }) => `${document} ${path}`.includes(name)),

@@ -116,7 +116,7 @@ export function ancestorsOf(steps: readonly Step[]): ReadonlyMap<string, Readonl
 
 /** Returns true if the plan boots the step's node before the step begins, which ends what the node has staged or installed for its next boot. */
 export function followsReboot(step: Step, steps: readonly Step[]): boolean {
-  const boots = steps.filter((one) => one.node === step.node && rebootsNode(one));
+  const boots = steps.filter((other) => other.node === step.node && rebootsNode(other));
   const earlier = boots.length === 0 ? undefined : ancestorsOf(steps).get(step.id);
   return boots.some(({ id }) => earlier?.has(id));
 }

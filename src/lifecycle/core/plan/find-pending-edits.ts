@@ -70,12 +70,15 @@ function comparedNodes({ cluster, images, observation, plan }: PendingInput): re
     const [seen, image] = [nodeIn(observation, name), images.get(name)];
     const config = seen && valueOf(seen.facts.config);
     if (seen?.reached.kind !== 'secure' || config === undefined) return [];
-    const inert = plan.differences.flatMap((one) => (one.node === name && one.isInert ? one.differences : []));
+    const inert = plan.differences.flatMap((group) => (group.node === name && group.isInert ? group.differences : []));
     return {
       name,
       hasNewImage: image !== undefined && !isContainer(spec) && isImageNew(seen, image),
       settings: config.differences.filter(
-        (one) => isOfFile(one) && one.isUndecided !== true && !inert.some(({ place }) => place === one.place),
+        (difference) =>
+          isOfFile(difference) &&
+          difference.isUndecided !== true &&
+          !inert.some(({ place }) => place === difference.place),
       ),
     };
   });
@@ -158,7 +161,7 @@ function isVipNew(cluster: Cluster, nodes: readonly PendingOnNode[], { host }: E
 
 function isVipAdded(cluster: Cluster, nodes: readonly PendingOnNode[], vip: string): boolean {
   const planes = nodes.filter(({ name }) => controlPlanes(cluster).some((plane) => plane.name === name));
-  return planes.length > 0 && planes.every(({ settings }) => settings.some((one) => introducesVip(vip, one)));
+  return planes.length > 0 && planes.every(({ settings }) => settings.some((setting) => introducesVip(vip, setting)));
 }
 
 /** These findings have health rules of their own, which say why the edit is not applied. */
@@ -168,11 +171,11 @@ function describeNodeChanges(nodes: readonly PendingOnNode[], { plan, hasSamples
   const changes = nodes.flatMap(({ name, hasNewImage, settings }) => {
     const isRefused = plan.findings.some(({ rule, node }) => node === name && REFUSED_VOLUME.has(rule));
     const own = settings.filter(
-      (one) =>
-        !isKubernetesImage(one) &&
-        !isInstallerChange(one) &&
-        !(isRefused && /VolumeConfig\/|systemDiskEncryption/.test(`${one.document} ${one.path}`)) &&
-        (!hasSamples || (isWholeDocument(one) && one.change !== 'changed')),
+      (setting) =>
+        !isKubernetesImage(setting) &&
+        !isInstallerChange(setting) &&
+        !(isRefused && /VolumeConfig\/|systemDiskEncryption/.test(`${setting.document} ${setting.path}`)) &&
+        (!hasSamples || (isWholeDocument(setting) && setting.change !== 'changed')),
     );
     return [hasNewImage ? 'a new image' : '', settingsText(own)].flatMap((text) => (text === '' ? [] : { name, text }));
   });

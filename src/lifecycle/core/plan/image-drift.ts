@@ -114,6 +114,7 @@ export function lackedArguments({ facts }: NodeObservation, wanted: WantedImage)
 function namesInstaller({ facts }: NodeObservation): boolean {
   const config = valueOf(facts.config);
   return (
-    config !== undefined && !config.differences.some((one) => !isWholeDocument(one) && INSTALLER_IMAGE.overlaps(one))
+    config !== undefined &&
+    !config.differences.some((difference) => !isWholeDocument(difference) && INSTALLER_IMAGE.overlaps(difference))
   );
 }

@@ -58,23 +58,25 @@ export function violationsOf(
 ): readonly Violation[] {
   // If the user confirms machines individually, suggest the missing individual consent and not the blanket one.
   const namesMachines = ofPlan.some(
-    (one) => one.action === 'erase' && one.coveredBy !== undefined && input.confirmed.has(consentToken(one)),
+    (consent) =>
+      consent.action === 'erase' && consent.coveredBy !== undefined && input.confirmed.has(consentToken(consent)),
   );
   const consents = namesMachines ? ofPlan.map(withoutCover) : ofPlan;
   const ofSteps = steps.flatMap((step) => [...consentViolations(step, input), ...quorumViolations(step, [], input)]);
   const others = consents.filter(
-    (one) => one.need === 'required' && !ofSteps.some(({ consent }) => consent?.loss === one.loss),
+    (required) => required.need === 'required' && !ofSteps.some(({ consent }) => consent?.loss === required.loss),
   );
   return [
     ...startViolations(steps, input),
     ...orderViolations(steps, input),
     ...others.flatMap((consent) => missingConsentViolations(consent, '', input)),
     // Take `coveredBy` from the plan's consents, since a step's own consent lacks it.
-    ...ofSteps.map((one) => {
+    ...ofSteps.map((violation) => {
       const planned = consents.find(
-        (consent) => consent.loss === one.consent?.loss && consentToken(consent) === consentToken(one.consent),
+        (consent) =>
+          consent.loss === violation.consent?.loss && consentToken(consent) === consentToken(violation.consent),
       );
-      return planned === undefined ? one : { ...one, consent: planned, hint: confirmHint([planned]) };
+      return planned === undefined ? violation : { ...violation, consent: planned, hint: confirmHint([planned]) };
     }),
   ];
 }

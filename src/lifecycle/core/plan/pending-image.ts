@@ -44,7 +44,7 @@ export function imageFaults(seen: NodeObservation, wanted: WantedImage, applied:
       ...new Set([...added, ...lackedExtensions(seen, wanted)].filter(wasApplied)),
       ...removed.filter((name) => !wasApplied(name)),
     ],
-    kernelArgs: lackedArguments(seen, wanted).filter((one) => applied.has(argumentId(one))),
+    kernelArgs: lackedArguments(seen, wanted).filter((argument) => applied.has(argumentId(argument))),
     hasOtherSchematic: applied.hasOtherThan(SCHEMATIC_ID, valueOf(seen.facts.schematic) ?? ''),
   };
 }

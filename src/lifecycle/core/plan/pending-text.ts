@@ -27,11 +27,11 @@ export function nodesWithVerb(nodes: readonly string[], verb: string): string {
 
 /** Summarises differences: `Kubernetes v1.35.3 -> v1.36.3, machine.registries`. Several settings in one section are shown as that section. */
 export function settingsText(differences: readonly ConfigDifference[]): string {
-  const settings = differences.filter((one) => versionsText(one) === undefined);
-  const sections = [...groupBy(settings, sectionOf)].map(([section, alike]) =>
+  const settings = differences.filter((difference) => versionsText(difference) === undefined);
+  const sections = [...groupBy(settings, configSection)].map(([section, alike]) =>
     new Set(alike.map(settingName)).size === 1 ? settingName(alike[0]) : section,
   );
-  const all = [...new Set(differences.flatMap((one) => versionsText(one) ?? [])), ...sections];
+  const all = [...new Set(differences.flatMap((difference) => versionsText(difference) ?? [])), ...sections];
   const more = all.length > MAX_NAMES ? ` and ${all.length - MAX_NAMES} more` : '';
   return `${all.slice(0, MAX_NAMES).join(', ')}${more}`;
 }
@@ -57,6 +57,6 @@ function settingName(difference: ConfigDifference): string {
   return isNotInEffect(difference) ? difference.path : settingLabel(difference);
 }
 
-function sectionOf(difference: ConfigDifference): string {
+function configSection(difference: ConfigDifference): string {
   return isNotInEffect(difference) ? difference.path : sectionOfSetting(difference);
 }

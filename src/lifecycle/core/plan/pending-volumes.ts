@@ -27,7 +27,8 @@ function findingsOn(observed: NodeObservation, config: string, steps: readonly S
   if (running === undefined) return [];
   const stops = steps.filter(({ impact }) => ['reboot', 'upgrade', 'resize'].includes(impact)).map(({ id }) => id);
   const corrected = running.differences.filter(
-    (one) => VOLUME_TYPE.is(one) && steps.some((step) => kindOf(step).settles?.(step, one, running)),
+    (difference) =>
+      VOLUME_TYPE.is(difference) && steps.some((step) => kindOf(step).settles?.(step, difference, running)),
   );
   return declaredVolumes(config).flatMap((volume) => {
     const pending = pendingType(observed, volume);

@@ -29,7 +29,7 @@ export function refusalOfSteps({ findings }: Plan, steps: readonly Step[]): Refu
 function refusalFor(failures: readonly Finding[]): Refusal | undefined {
   if (failures.length === 0) return undefined;
   const isPlain = ({ rule }: Finding): boolean => rule === 'would-be-refused';
-  const messages = new Set(failures.map((one) => (isPlain(one) ? one.subject : one.message)));
+  const messages = new Set(failures.map((failure) => (isPlain(failure) ? failure.subject : failure.message)));
   const hints = new Set([...failures.map(({ hint }) => hint), acceptanceHint(failures)].filter(Boolean));
   const lead = failures.some(({ rule }) => predictsFailure(RULES.get(rule))) ? 'a step would fail' : 'a step is unsafe';
   return {
@@ -47,16 +47,16 @@ export function wouldBeRefused({ message, hint }: Refusal): Finding {
 export function withViolations(plan: Plan, input: InvariantInput): Plan {
   const found = violationsOf(plan.steps, input)
     .filter(({ consent }) => consent === undefined)
-    .map((one) => ({ ...wouldBeRefused(one), stops: [one.step] }));
+    .map((violation) => ({ ...wouldBeRefused(violation), stops: [violation.step] }));
   return withStops(plan, found);
 }
 
 /** Adds findings that stop steps. Those with the same message become one. */
 export function withStops(plan: Plan, found: readonly Finding[]): Plan {
   const merged = new Map<string, Finding>();
-  for (const one of found) {
-    const known = merged.get(one.message);
-    merged.set(one.message, { ...(known ?? one), stops: [...(known?.stops ?? []), ...(one.stops ?? [])] });
+  for (const finding of found) {
+    const known = merged.get(finding.message);
+    merged.set(finding.message, { ...(known ?? finding), stops: [...(known?.stops ?? []), ...(finding.stops ?? [])] });
   }
   return merged.size === 0 ? plan : { ...plan, findings: [...plan.findings, ...merged.values()] };
 }

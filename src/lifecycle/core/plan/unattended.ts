@@ -85,7 +85,7 @@ export function unattendedSubplan(whole: Plan, input: UnattendedInput): Plan {
   const { held: waiting = [], consents = [], ...rest } = plan;
   const required = consents.filter(({ need }) => need === 'required');
   const left = new Map<string, LeftStep>();
-  for (const step of [...plan.steps, ...waiting.map((one) => one.step)]) {
+  for (const step of [...plan.steps, ...waiting.map((heldStep) => heldStep.step)]) {
     const found = leftStep(step, { ...input, required, left });
     if (found !== undefined) left.set(step.id, found);
   }
@@ -93,7 +93,7 @@ export function unattendedSubplan(whole: Plan, input: UnattendedInput): Plan {
   const due = withoutPostponed(plan.steps, stepsOfLeft());
   const failure = refusalOfSteps(plan, due);
   if (failure !== undefined)
-    for (const step of due.filter((one) => traitsOf(one).cleansUp !== true))
+    for (const step of due.filter((candidate) => traitsOf(candidate).cleansUp !== true))
       left.set(step.id, { step, to: 'person', why: failure.message, confirm: [] });
   for (const step of idleWaits(withoutPostponed(plan.steps, stepsOfLeft())))
     left.set(step.id, { step, to: 'cluster', why: `waiting for ${step.waitingFor}`, confirm: [] });
@@ -124,7 +124,7 @@ function withAllowedOutage(plan: Plan, { cluster, observation }: UnattendedInput
   return {
     ...plan,
     steps: plan.steps.map(allow),
-    held: (plan.held ?? []).map((one) => ({ ...one, step: allow(one.step) })),
+    held: (plan.held ?? []).map((heldStep) => ({ ...heldStep, step: allow(heldStep.step) })),
     consents: (plan.consents ?? []).filter((consent) => !isOfOutage(consent)),
   };
 }

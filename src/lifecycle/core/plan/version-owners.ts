@@ -18,7 +18,7 @@ import type { Traits } from '../step/traits.ts';
  */
 export function awaitedOwner(step: Step, observation: Observation, confirmed: Confirmed): VersionOwner | undefined {
   const skips = skippedGates(confirmed);
-  const active = observation.versionOwners?.find((one) => one.activity !== undefined && !skips(one.controller));
+  const active = observation.versionOwners?.find((owner) => owner.activity !== undefined && !skips(owner.controller));
   if (active === undefined) return undefined;
   const { repairs, revertsUpgrade, outage, sharesOutage, continuesOutage, upgrades } = traitsOf(step);
   if ([repairs, revertsUpgrade, sharesOutage, continuesOutage].includes(true) || outage === 'stop') return undefined;

@@ -97,7 +97,7 @@ async function probeBefore(args: ProbeArguments, context: StepContext, memory: P
   await keepBaseline(memory);
   const evidence =
     reused === undefined
-      ? summaryOf(results, probeFaults([], results))
+      ? summariseResults(results, probeFaults([], results))
       : 'an earlier run tested this before it began its change; this run compares with that result';
   return { kind: 'accepted', evidence };
 }
@@ -166,7 +166,7 @@ async function tryProbe(args: ProbeArguments, context: StepContext, memory: Prob
     faults.some(({ history }) => args.mustPass === true || history !== 'old') ||
     results.some(({ kind, node }) => kind !== 'tested' && testedBefore.has(node));
 
-  return { results, faults, evidence: summaryOf(results, faults), mayImprove, isFirst, isLast, since };
+  return { results, faults, evidence: summariseResults(results, faults), mayImprove, isFirst, isLast, since };
 }
 
 /** After the last try, only an unconfirmed fault gets another, and nothing does after twice `PATIENCE_MS`. */
@@ -284,7 +284,7 @@ function testedNodes(results: readonly ProbeResult[]): readonly string[] {
   return results.flatMap(({ kind, node }) => (kind === 'tested' ? node : []));
 }
 
-function summaryOf(results: readonly ProbeResult[], faults: readonly ProbeFault[]): string {
+function summariseResults(results: readonly ProbeResult[], faults: readonly ProbeFault[]): string {
   if (results.length === 0) return `${SUBJECT} were not checked: Kubernetes does not answer, or has no Ready node`;
   const tested = testedNodes(results);
   const others = results.filter((result) => result.kind !== 'tested');

@@ -15,17 +15,17 @@ export const resumeBudget = defineStep<BudgetStep>({
   readsKubernetes: true,
   deadlineMs: 5 * 60_000,
   traits: () => ({ isRoutine: true, cleansUp: true }),
-  describe: (step) => `restore the PodDisruptionBudget ${nameOf(step)}`,
+  describe: (step) => `restore the PodDisruptionBudget ${budgetName(step)}`,
   judge(step, { kubernetes, suspendedBudgets = [] }) {
     if (kubernetes.kind === 'unread') return pending(`the Kubernetes API (${kubernetes.why})`);
-    return suspendedBudgets.some(({ namespace, name }) => `${namespace}/${name}` === nameOf(step))
-      ? due(`the budget ${nameOf(step)} to be restored`)
+    return suspendedBudgets.some(({ namespace, name }) => `${namespace}/${name}` === budgetName(step))
+      ? due(`the budget ${budgetName(step)} to be restored`)
       : done('the budget is restored');
   },
   action: { run },
 });
 
-function nameOf(step: Pick<BudgetStep, 'args'>): string {
+function budgetName(step: Pick<BudgetStep, 'args'>): string {
   return `${step.args.namespace}/${step.args.name}`;
 }
 

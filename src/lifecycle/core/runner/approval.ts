@@ -81,7 +81,8 @@ export class Approval {
     const { plan } = this.#approved;
     const { isOfStage, announcedBy = [] } = traitsOf(step);
     if (isOfStage === true && plan.path !== undefined) return true;
-    const isKnown = this.#hasActedAs(step) || plan.steps.some((one) => one.id === step.id && !onlyWaits(one));
+    const isKnown =
+      this.#hasActedAs(step) || plan.steps.some((planned) => planned.id === step.id && !onlyWaits(planned));
     const hasConsent = plan.consents?.some(
       ({ node, action, givenAs }) => node === step.node && OUTAGE_CONSENTS.has(action) && givenAs !== undefined,
     );
@@ -94,9 +95,9 @@ export class Approval {
     if (this.#installed.has(step.node) || configChangesByItself(step, seen)) return true;
     // A machine that an interrupted rebuild has wiped already has no step of its own in the approved plan.
     const wasBlank = nodeIn(seen.approved, step.node)?.reached.kind === 'maintenance';
-    if (wasBlank && plan.steps.some((one) => traitsOf(one).announcesCluster)) return true;
+    if (wasBlank && plan.steps.some((planned) => traitsOf(planned).announcesCluster)) return true;
     // A node that could not be read gets the settings that were approved for the others.
-    const places = new Set(plan.steps.flatMap((one) => traitsOf(one).sends ?? []));
+    const places = new Set(plan.steps.flatMap((planned) => traitsOf(planned).sends ?? []));
     if (newDifferences(step, seen).some(({ place = '' }) => !places.has(place))) return false;
     return isOfStage === true || own.length > 0 || plan.differences.some(({ node }) => node === step.node);
   }

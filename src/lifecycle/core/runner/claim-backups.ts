@@ -55,7 +55,9 @@ export async function withClaimBackups(plan: Plan, input: PlanInput, tools: Tool
     return { ...plan, steps, findings: [...plan.findings, ...findings] };
   }
 
-  const losses = wipes.map((step) => lossOf(step, plan, claims.value, input)).filter((loss) => loss.claims.length > 0);
+  const losses = wipes
+    .map((step) => claimLoss(step, plan, claims.value, input))
+    .filter((loss) => loss.claims.length > 0);
   const refusals = await passwordRefusals(wipes, listing, input, { ...tools, signal });
   const findings = await Promise.all(losses.map((loss) => findingOf(loss, backups, input, { ...tools, signal })));
   const saved = losses.filter((loss) => loss.whyUnsaved === undefined && coveredClaims(loss, input).length > 0);
@@ -119,7 +121,7 @@ function readFact<T>(task: () => Promise<T>, signal: AbortSignal): Promise<Fact<
 }
 
 /** A node that leaves for good, or whose cluster ends, loses all its PVCs with its first wipe. Nothing mounts a folder that stays on a disk. */
-function lossOf(step: Step, { steps }: Plan, all: readonly LocalPathClaim[], input: PlanInput): Loss {
+function claimLoss(step: Step, { steps }: Plan, all: readonly LocalPathClaim[], input: PlanInput): Loss {
   const { node = '' } = step;
   const { observation } = input;
   const own = steps.filter((other) => other.node === node);
@@ -223,7 +225,7 @@ function withSaves(steps: readonly Step[], losses: readonly Loss[], input: PlanI
   if (steps.some((step) => endsKubernetes(step, input))) return withSaveFirst(steps, losses, input);
 
   return steps.map((step) => {
-    const loss = losses.find((one) => one.step === step);
+    const loss = losses.find((candidate) => candidate.step === step);
     return loss === undefined ? step : withArguments(step, { savesClaims: coveredClaims(loss, input) });
   });
 }

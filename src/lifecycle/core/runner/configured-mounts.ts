@@ -38,7 +38,7 @@ export async function readConfiguredMounts(
   const [spec, seen] = [cluster.nodes.find(({ name }) => name === step.node), nodeIn(observation, step.node ?? '')];
   const differences = (seen && valueOf(seen.facts.config))?.differences ?? [];
   const sent = [MACHINE_DISKS, KUBELET_MOUNTS].filter((list) =>
-    differences.some((one) => list.has(one) && sends(step, one)),
+    differences.some((difference) => list.has(difference) && sends(step, difference)),
   );
   if (spec === undefined || sent.length === 0) return [];
   const node = await openNode(spec.name, access);
@@ -48,29 +48,31 @@ export async function readConfiguredMounts(
   const running = mountsIn(configValues(await readRunningConfig(node)));
   const wanted = mountsIn(configOf(cluster, spec)?.documents?.());
   const stays = ({ setting }: Mount): boolean =>
-    differences.some((one) => isSameSetting(one, setting) && one.change === 'removed' && !sends(step, one));
+    differences.some(
+      (difference) => isSameSetting(difference, setting) && difference.change === 'removed' && !sends(step, difference),
+    );
   const gone = missingFrom(wanted, running).filter((mount) => !stays(mount));
   // A folder that is bound to its own path shows the kubelet what pods have had there all along.
   const added = missingFrom(running, wanted).filter(({ source, path }) => source !== path);
   return [
-    ...gone.filter((mount) => !isBoundAnyway(mount, wanted)).map((mount) => changeOf(mount, true)),
+    ...gone.filter((mount) => !isBoundAnyway(mount, wanted)).map((mount) => changedMount(mount, true)),
     ...added
-      .filter(({ path }) => !gone.some((one) => one.path === path && one.source !== path))
-      .map((mount) => changeOf(mount, false)),
+      .filter(({ path }) => !gone.some((removed) => removed.path === path && removed.source !== path))
+      .map((mount) => changedMount(mount, false)),
   ];
 }
 
 function missingFrom(others: readonly Mount[], mounts: readonly Mount[]): readonly Mount[] {
-  return mounts.filter(({ source, path }) => !others.some((one) => one.source === source && one.path === path));
+  return mounts.filter(({ source, path }) => !others.some((other) => other.source === source && other.path === path));
 }
 
 /** Talos binds /var/mnt into the kubelet by itself. */
 function isBoundAnyway({ source, path }: Mount, wanted: readonly Mount[]): boolean {
-  const bound = ['/var/mnt', ...wanted.flatMap((one) => (one.source === one.path ? one.path : []))];
+  const bound = ['/var/mnt', ...wanted.flatMap((mount) => (mount.source === mount.path ? mount.path : []))];
   return source === path && bound.some((folder) => `${path}/`.startsWith(`${folder}/`));
 }
 
-function changeOf({ setting, path }: Mount, isGone: boolean): ChangedMount {
+function changedMount({ setting, path }: Mount, isGone: boolean): ChangedMount {
   const place = { has: (other: string): boolean => `${other}/`.startsWith(`${path}/`), mounts: [path] };
   if (MACHINE_DISKS.has(setting))
     return { ...place, fate: `is ${isGone ? 'unmounted' : 'hidden'} by the change of \`machine.disks\`` };
@@ -80,14 +82,14 @@ function changeOf({ setting, path }: Mount, isGone: boolean): ChangedMount {
 function mountsOf(document: unknown): readonly Mount[] {
   const machine = fieldsOf(fieldsOf(document)['machine']);
   return [
-    ...entriesOf(machine['disks']).flatMap(({ device, partitions }, index) =>
-      entriesOf(partitions).map(({ mountpoint }, number) => ({
+    ...listEntries(machine['disks']).flatMap(({ device, partitions }, index) =>
+      listEntries(partitions).map(({ mountpoint }, number) => ({
         setting: nameOfSpelling(`machine.disks[${index}]`),
         source: `${pathOf(device)} ${number}`,
         path: pathOf(mountpoint),
       })),
     ),
-    ...entriesOf(fieldsOf(machine['kubelet'])['extraMounts']).map(({ source, destination }, index) => ({
+    ...listEntries(fieldsOf(machine['kubelet'])['extraMounts']).map(({ source, destination }, index) => ({
       setting: nameOfSpelling(`machine.kubelet.extraMounts[${index}]`),
       source: pathOf(source),
       path: pathOf(destination),
@@ -95,7 +97,7 @@ function mountsOf(document: unknown): readonly Mount[] {
   ].filter(({ path: mountPath }) => mountPath !== '');
 }
 
-function entriesOf(list: unknown): readonly ReturnType<typeof fieldsOf>[] {
+function listEntries(list: unknown): readonly ReturnType<typeof fieldsOf>[] {
   return Array.isArray(list) ? list.map(fieldsOf) : [];
 }
 

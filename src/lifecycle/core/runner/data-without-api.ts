@@ -25,7 +25,7 @@ export async function wipedDataWithoutApi(
   if (load !== undefined)
     return [
       ...steps.flatMap((step, index) => wipedClaimFindings(step, load, observation, steps.slice(0, index))),
-      ...unmounting.flatMap((one) => unmountedDataFindings(one, load, observation)),
+      ...unmounting.flatMap((unmount) => unmountedDataFindings(unmount, load, observation)),
     ];
   const findings = steps.map(async (step) =>
     wipedFolderFindings(step, await readFolders(step.node ?? '', access), observation),

@@ -111,7 +111,7 @@ export async function withDrainFindings(
       ...storage,
       ...findings,
       ...lostDataFindings({ wiping: marked.steps.filter(isWipe), deleting }, load, observation),
-      ...unmounting.flatMap((one) => unmountedDataFindings(one, load, observation)),
+      ...unmounting.flatMap((unmount) => unmountedDataFindings(unmount, load, observation)),
     ],
   };
   return withReplicaAdvice(found, load, observation);

@@ -43,7 +43,7 @@ export function lostDataFindings(
     const isDeleted = deleting.some(({ node }) => node === step.node);
     return isDeleted
       ? [
-          ...hostPathFindings(wipeOf(step, observation), load, observation),
+          ...hostPathFindings(lossByWipe(step, observation), load, observation),
           ...replicaPlaceFindings(step, load, observation),
         ]
       : wipedClaimFindings(step, load, observation, wiping.slice(0, index));
@@ -83,10 +83,10 @@ export function wipedClaimFindings(
   const node = nodeObjectName(name, observation);
   // A CSI driver does not report a volume's path.
   const unknown = claimsOn(node, load).filter((claim) => !load.claimPaths?.get(claim));
-  const gone = earlier.map((one) => wipedReplicaMatcher(one, observation));
+  const gone = earlier.map((wipe) => wipedReplicaMatcher(wipe, observation));
   const warn = volumeWarningFactory(name, name);
   return [
-    ...placeFindings(wipeOf(step, observation), load, observation),
+    ...placeFindings(lossByWipe(step, observation), load, observation),
     ...warn(
       'the data of these claims is on one of its disks, and may be wiped',
       describeClaims(unknown, load),
@@ -183,7 +183,7 @@ interface Loss extends Place {
   readonly erased?: readonly string[];
 }
 
-function wipeOf(step: Step, observation: Observation): Loss {
+function lossByWipe(step: Step, observation: Observation): Loss {
   const name = step.node ?? '';
   const facts = nodeIn(observation, name)?.facts;
   const has = wipedPathMatcher(step, facts);
@@ -286,7 +286,9 @@ function hostPathUsers(
   isWiped: (path: string) => boolean,
 ): ReadonlyMap<string, ReadonlySet<string>> {
   const users = new Map<string, Set<string>>();
-  for (const pod of load.pods.filter((one) => one.node === node && !STORAGE_NAMESPACES.includes(one.namespace))) {
+  for (const pod of load.pods.filter(
+    (candidate) => candidate.node === node && !STORAGE_NAMESPACES.includes(candidate.namespace),
+  )) {
     const unpinned = pod.claims.filter((claim) => !load.localClaims.has(`${pod.namespace}/${claim}`));
     const paths = [...pod.hostPaths, ...unpinned.flatMap((claim) => claimedPaths(pod, claim, load))];
     for (const path of paths.filter(isWiped)) users.set(path, (users.get(path) ?? new Set<string>()).add(podName(pod)));

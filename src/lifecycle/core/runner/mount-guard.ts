@@ -61,10 +61,12 @@ export async function withMountUse(plan: Plan, access: Access): Promise<Plan> {
     if (configured.takesFrom.length > 0) return { ...step, args: { ...step.args, takesFrom: configured.takesFrom } };
     // The step asks again before it acts, and then fails if it cannot read the node.
     const uses = (await unlessUnread(readMountUse(step, access, read), access)) ?? [];
-    return uses.length === 0 ? step : { ...step, args: { ...step.args, ...argumentsOf(step, uses) } };
+    return uses.length === 0 ? step : { ...step, args: { ...step.args, ...mountArguments(step, uses) } };
   };
   const steps = await Promise.all(plan.steps.map(mark));
-  const held = await Promise.all((plan.held ?? []).map(async (one) => ({ ...one, step: await mark(one.step) })));
+  const held = await Promise.all(
+    (plan.held ?? []).map(async (heldStep) => ({ ...heldStep, step: await mark(heldStep.step) })),
+  );
   const refusal = refusalUnderPods(steps);
   const findings = [
     ...plan.findings,
@@ -86,7 +88,7 @@ export function refusalUnderPods(steps: readonly Step[]): IchorError | undefined
 /** Call right before the change. Throws under a pod, or over files that the plan did not show. Asks for a retry while pods terminate or are unknown. */
 export async function guardMounts(step: Step<MountArguments>, access: Access): Promise<ActionOutcome | undefined> {
   const uses = await readMountUse(step, access, loadReader(access));
-  const { inUse, covers = [] } = argumentsOf(step, uses);
+  const { inUse, covers = [] } = mountArguments(step, uses);
   if (inUse !== undefined) throw inUseError(inUse);
   const unplanned = covers.filter((id) => step.args.covers?.includes(id) !== true);
   if (unplanned.length > 0)
@@ -109,7 +111,7 @@ function inUseError(message: string): IchorError {
   });
 }
 
-function argumentsOf({ node }: Step, uses: readonly MountUse[]): MountArguments {
+function mountArguments({ node }: Step, uses: readonly MountUse[]): MountArguments {
   const covers = uses.flatMap(({ id, isCovered }) => (isCovered ? id : []));
   const takesFrom = [...new Set(uses.flatMap(({ owners }) => owners))];
   const reasons = uses.flatMap(({ id, isNew, users = [] }) => {
@@ -134,7 +136,7 @@ async function readMountUse(step: Step, access: Access, read: ReadLoad): Promise
   const node = nodeObjectName(name, access.observation);
   const uses: MountUse[] = [];
 
-  for (const id of [...releases.filter((one) => isWorkingVolume(one, facts)), ...adds]) {
+  for (const id of [...releases.filter((volume) => isWorkingVolume(volume, facts)), ...adds]) {
     const isNew = adds.includes(id);
     const content = isNew ? await readContent(name, id, access) : undefined;
     const mount = { id, isNew, isCovered: content === 'files' };
@@ -145,7 +147,7 @@ async function readMountUse(step: Step, access: Access, read: ReadLoad): Promise
     if (load !== undefined) {
       // A Pending pod has not mounted a folder that does not exist. It may be waiting for this very volume.
       const pods = content === 'absent' ? load.pods.filter(({ phase }) => phase !== 'Pending') : load.pods;
-      uses.push({ ...mount, ...useIn({ ...load, pods }, node, place) });
+      uses.push({ ...mount, ...findUsers({ ...load, pods }, node, place) });
       continue;
     }
 
@@ -170,12 +172,12 @@ async function readConfiguredUse(
   const load = await read();
   if (load === undefined) return { takesFrom: changes.flatMap(({ mounts = [] }) => mounts), findings: [] };
   const node = nodeObjectName(name, access.observation);
-  const owners = changes.flatMap((one) =>
-    one.isOfKubelet ? claimsIn(one, node, load) : useIn(load, node, one).owners,
+  const owners = changes.flatMap((change) =>
+    change.isOfKubelet ? claimsIn(change, node, load) : findUsers(load, node, change).owners,
   );
   return {
     takesFrom: [...new Set(owners)],
-    findings: changes.flatMap((one) => placeFindings({ ...one, name }, load, access.observation)),
+    findings: changes.flatMap((change) => placeFindings({ ...change, name }, load, access.observation)),
   };
 }
 
@@ -187,7 +189,7 @@ export function isWorkingVolume(id: string, facts: NodeFacts | undefined): boole
   return (facts && valueOf(facts.disks))?.some(({ devPath }) => devPath === disk) ?? true;
 }
 
-function useIn(load: ClusterLoad, node: string, place: Place): Pick<MountUse, 'owners' | 'users'> {
+function findUsers(load: ClusterLoad, node: string, place: Place): Pick<MountUse, 'owners' | 'users'> {
   const isThere = place.has;
   const claims = claimsIn(place, node, load);
   const pods = load.pods.filter((pod) => pod.node === node && usesPlace(pod, place, load));

@@ -135,7 +135,7 @@ export interface RunDeps extends Pick<
   readonly reviewedSends?: PlanInput['reviewedSends'];
   /** The cluster's backups, newest first. */
   readonly listBackups?: ((signal: AbortSignal) => Promise<readonly ListedBackup[]>) | undefined;
-  /** This is set by `--prune`: also removes node settings that were never in the cluster file. */
+  /** This is set by `--prune`, which also removes node settings that were never in the cluster file. */
   readonly prunes?: boolean | undefined;
   /** The node addresses given with `--at NODE=IP`, by node name. */
   readonly at?: ReadonlyMap<string, string> | undefined;

@@ -15,12 +15,12 @@ export interface Observations {
 
 /** Returns the differences that the step resolves, and that its node did not have at the approval. A change of a list may change the rest of it. */
 export function newDifferences(step: Step, { approved, now }: Observations): readonly ConfigDifference[] {
-  const known = configOf(step, approved)?.differences ?? [];
+  const known = observedConfig(step, approved)?.differences ?? [];
   const overlap = (difference: ConfigDifference, other: ConfigDifference): boolean =>
     overlapsSetting(outermostList(difference), outermostList(other));
 
-  return (configOf(step, now)?.differences ?? []).filter(
-    (one) => sends(step, one) && !known.some((other) => overlap(one, other)),
+  return (observedConfig(step, now)?.differences ?? []).filter(
+    (difference) => sends(step, difference) && !known.some((other) => overlap(difference, other)),
   );
 }
 
@@ -29,17 +29,17 @@ export function configChangesByItself(step: Step, { approved, now }: Observation
   const isTrying = [approved, now].some(({ nodes }) =>
     nodes.some((seen) => seen.node === step.node && triesConfig(seen)),
   );
-  const before = configOf(step, approved);
+  const before = observedConfig(step, approved);
   if (isTrying || before === undefined) return isTrying;
   return (
     (before.wantedStored ?? before.unwantedStored) !== undefined ||
-    before.wantedDigest !== configOf(step, now)?.wantedDigest
+    before.wantedDigest !== observedConfig(step, now)?.wantedDigest
   );
 }
 
 export function undoesSetting(step: Step, seen: Observations): boolean {
   return (
-    hasChanged(seen, (observation) => configOf(step, observation)?.digest) &&
+    hasChanged(seen, (observation) => observedConfig(step, observation)?.digest) &&
     !configChangesByItself(step, seen) &&
     newDifferences(step, seen).length > 0
   );
@@ -50,23 +50,27 @@ export function undoesSetting(step: Step, seen: Observations): boolean {
  * sent nothing.
  */
 export function overwritesNewValue(step: Step, seen: Observations): boolean {
-  if (!hasChanged(seen, (observation) => configOf(step, observation)?.digest) || configChangesByItself(step, seen))
+  if (
+    !hasChanged(seen, (observation) => observedConfig(step, observation)?.digest) ||
+    configChangesByItself(step, seen)
+  )
     return false;
-  const known = configOf(step, seen.approved)?.differences ?? [];
-  return (configOf(step, seen.now)?.differences ?? []).some(
-    (one) =>
-      sends(step, one) &&
-      (one.from === SECRET || !known.some(({ place, from }) => place === one.place && from === one.from)),
+  const known = observedConfig(step, seen.approved)?.differences ?? [];
+  return (observedConfig(step, seen.now)?.differences ?? []).some(
+    (difference) =>
+      sends(step, difference) &&
+      (difference.from === SECRET ||
+        !known.some(({ place, from }) => place === difference.place && from === difference.from)),
   );
 }
 
 /** Returns true if the step sends a config, and its node has staged changes that are newer than the approval. Those change no running setting. */
 export function undoesStaging(step: Step, { approved, now }: Observations, hasBegun: boolean): boolean {
-  const [before, after] = [configOf(step, approved), configOf(step, now)];
+  const [before, after] = [observedConfig(step, approved), observedConfig(step, now)];
   if (before === undefined || kindOf(step).sendsConfig === undefined) return false;
   if (hasBegun && after?.isStagedByIchor === true) return false;
   return (after?.unwantedStored ?? []).some(
-    (one) => before.unwantedStored?.some(({ place, to }) => place === one.place && to === one.to) !== true,
+    (staged) => before.unwantedStored?.some(({ place, to }) => place === staged.place && to === staged.to) !== true,
   );
 }
 
@@ -104,7 +108,7 @@ function hasChanged({ approved, now }: Observations, read: (observation: Observa
   return before !== undefined && after !== undefined && JSON.stringify(before) !== JSON.stringify(after);
 }
 
-function configOf({ node = '' }: Step, observation: Observation): ConfigObservation | undefined {
+function observedConfig({ node = '' }: Step, observation: Observation): ConfigObservation | undefined {
   const seen = nodeIn(observation, node);
   return seen && valueOf(seen.facts.config);
 }

@@ -245,13 +245,13 @@ export function withConsents(plan: Plan, input: PlanInput, given: GivenConsents)
   const ambiguous = given.settle(consents);
   const findings = [
     ...plan.findings,
-    ...(given.words.size === 0 ? [] : given.unknownWords(subjectsOf(input), consents)),
+    ...(given.words.size === 0 ? [] : given.unknownWords(consentSubjects(input), consents)),
     ...(ambiguous === undefined ? [] : [wouldBeRefused(ambiguous)]),
   ];
   return { ...plan, findings, ...(consents.length > 0 && { consents }) };
 }
 
-function subjectsOf({ cluster, observation }: PlanInput): Subjects {
+function consentSubjects({ cluster, observation }: PlanInput): Subjects {
   const installed = (observation.platform && valueOf(observation.platform))?.addons ?? [];
   return {
     cluster: cluster.name,

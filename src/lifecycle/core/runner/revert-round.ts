@@ -122,8 +122,8 @@ export function lostWayBackHint(log: ChangeLog | undefined, { outcomes }: Progre
   if (log === undefined || left.length === 0) return undefined;
 
   return hasBreak(log, outcomes) || outcomes.some(({ kind }) => kind === 'failed')
-    ? `The failed change may still be on ${nodesOf(left)}, and no later run takes it back. Correct the edit in the file, and run \`ichor apply\`.`
-    : `Run the same command again to continue. It cannot take back what this run has changed on ${nodesOf(left)}.`;
+    ? `The failed change may still be on ${changedNodesText(left)}, and no later run takes it back. Correct the edit in the file, and run \`ichor apply\`.`
+    : `Run the same command again to continue. It cannot take back what this run has changed on ${changedNodesText(left)}.`;
 }
 
 /** Returns a fault that fails the pod test whatever the configs are. */
@@ -212,15 +212,15 @@ function describeResult(failure: Ending, { choice, log, results, suspects, follo
 
   const sentences = [
     failure.message,
-    back.length > 0 && `The change was taken back on ${nodesOf(back)}${how}`,
+    back.length > 0 && `The change was taken back on ${changedNodesText(back)}${how}`,
     error && `${isComplete ? 'The cluster is not sound again' : 'The way back has failed'}: ${error.message}`,
   ];
 
   return withHints({ ...failure, message: sentences.filter(Boolean).join('. ') }, [
     isComplete && keeping.length === 0 && !followsRun && 'No node has the change.',
     followsRun && 'What an earlier run has changed stays.',
-    isComplete && keeping.length > 0 && `The change stays on ${nodesOf(keeping)}.`,
-    !isComplete && `The way back is not tried again, and the change may still be on ${nodesOf(keeping)}.`,
+    isComplete && keeping.length > 0 && `The change stays on ${changedNodesText(keeping)}.`,
+    !isComplete && `The way back is not tried again, and the change may still be on ${changedNodesText(keeping)}.`,
     ...keptTexts(choice),
     ...credentialTexts(back),
     error?.hint ?? (!isCrashGone && failure.hint?.replace(WAITING_IS_USELESS, '')),
@@ -254,7 +254,7 @@ function credentialTexts(back: readonly Change[]): readonly string[] {
   return [`The former config may have an old credential, which is in use again: ${[...new Set(labels)].join(', ')}.`];
 }
 
-function nodesOf(changes: readonly Change[]): string {
+function changedNodesText(changes: readonly Change[]): string {
   return nodesText([...new Set(changes.flatMap(({ step }) => step.node ?? []))].toSorted());
 }
 

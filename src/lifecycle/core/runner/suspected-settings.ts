@@ -25,17 +25,19 @@ export function suspectedSettings(
     if (seen === undefined || upgrades !== undefined) return [];
 
     const differences = valueOf(seen.facts.config)?.differences ?? [];
-    return differences.filter(({ place = '' }) => sends.includes(place)).map((one) => ({ ...one, node }));
+    return differences.filter(({ place = '' }) => sends.includes(place)).map((difference) => ({ ...difference, node }));
   });
 
-  const quoted = sent.filter((one) => quotesKey(failure, one) || quotedPart(failure, one.to ?? '') !== undefined);
+  const quoted = sent.filter(
+    (setting) => quotesKey(failure, setting) || quotedPart(failure, setting.to ?? '') !== undefined,
+  );
   const suspects = quoted.length > 0 ? quoted : sent;
   const firsts = [...groupBy(suspects, settingName).values()].map(([first]) => first);
 
   return listed(
-    firsts.map((one) => {
-      const lines = linesOfSetting({ cluster, bundle: NO_SECRETS }, one.node, one);
-      return `\`${settingName(one)}\`${lines.length === 0 ? '' : ` (${lines.join(', ')})`}`;
+    firsts.map((setting) => {
+      const lines = linesOfSetting({ cluster, bundle: NO_SECRETS }, setting.node, setting);
+      return `\`${settingName(setting)}\`${lines.length === 0 ? '' : ` (${lines.join(', ')})`}`;
     }),
   );
 }

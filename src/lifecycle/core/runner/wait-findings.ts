@@ -25,7 +25,10 @@ export async function withWaitFindings(
   if (readCauses === undefined || !observation.nodes.some(isUnready)) return plan;
   const input = { cluster, observation, confirmed: tools.confirmed };
   const waits = plan.steps
-    .map((step) => ({ step, absent: violationsOfStart(step, [], input).flatMap((one) => one.absent ?? []) }))
+    .map((step) => ({
+      step,
+      absent: violationsOfStart(step, [], input).flatMap((violation) => violation.absent ?? []),
+    }))
     .filter(({ step, absent }) => absent.length > 0 || kindOf(step).action === undefined);
   if (waits.length === 0) return plan;
   const causes = await readCauses(signal, known).catch((reason: unknown) => {

@@ -16,14 +16,18 @@ export async function followSequence(
   { name: node, session, options }: Pick<OpenNode, 'name' | 'session' | 'options'>,
   { name, actorId }: RequestedSequence,
 ): Promise<void> {
-  const why = await failureIn(session, actorId, options.signal);
+  const why = await readSequenceFailure(session, actorId, options.signal);
   if (why === undefined) return;
   throw new IchorError('failed', `the ${name} of ${node} failed: ${why}`, {
     hint: `Talos reboots ${node} unchanged. Its console shows the cause: correct that, then run this again.`,
   });
 }
 
-async function failureIn(session: TalosNodeSession, actorId: string, signal: AbortSignal): Promise<string | undefined> {
+async function readSequenceFailure(
+  session: TalosNodeSession,
+  actorId: string,
+  signal: AbortSignal,
+): Promise<string | undefined> {
   try {
     for await (const { payload } of session.events({ tailEvents: -1, actorId }, { signal }))
       if (payload.kind === 'sequence' && payload.error?.code === 'fatal') return payload.error.message;

@@ -43,7 +43,7 @@ export async function runAfter(gated: GatedNode): Promise<string | undefined> {
   const { gateCommands = [], objects, node, registeredAs, begun, report, signal } = gated;
   const due = [...new Set([...(await dueCommands(objects, registeredAs, { signal })), ...(begun ?? [])])];
   for (let name = due.pop(); name !== undefined; name = due.pop()) {
-    const gate = gateCommands.find((one) => one.name === name && one.after !== undefined);
+    const gate = gateCommands.find((candidate) => candidate.name === name && candidate.after !== undefined);
     // The recorded name is untrusted, and is used only to select one of the file's commands.
     if (gate === undefined)
       report(

@@ -11,7 +11,7 @@ export function checkSettingsInEffect(
   const earlier = before && nodeIn(before, node);
   const known = (earlier && valueOf(earlier.facts.ineffective))?.map(describeIneffective);
   const ineffectiveSetting =
-    known && valueOf(facts.ineffective)?.find((one) => !known.includes(describeIneffective(one)));
+    known && valueOf(facts.ineffective)?.find((setting) => !known.includes(describeIneffective(setting)));
   if (ineffectiveSetting === undefined) return undefined;
   return {
     kind: 'pending',

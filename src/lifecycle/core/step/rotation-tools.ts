@@ -44,7 +44,7 @@ export function rotationOf({ rotation }: { readonly rotation?: Rotation | undefi
 }
 
 export function changeOf(tools: { readonly rotation?: Rotation | undefined }, id: string): SecretChange {
-  const change = rotationOf(tools).changes.find((one) => one.id === id);
+  const change = rotationOf(tools).changes.find((candidate) => candidate.id === id);
   if (change !== undefined) return change;
   throw new IchorError('internal', `this run does not rotate ${id}`);
 }
