@@ -86,34 +86,72 @@ export async function runOperation(
   await runOnScreen(context, flags, { target, operation, options });
 }
 
-async function runOnScreen(
+interface ScreenRun {
+  readonly target: ClusterTarget;
+  readonly operation: Operation;
+  readonly options: RunOperationOptions;
+}
+
+/** A run that has ended, and what the screen has shown of it. */
+interface WatchedRun {
+  readonly result: Awaited<ReturnType<typeof operate>>;
+  readonly view: RunView;
+  readonly drill: NodeDrill | undefined;
+  readonly closing: Parameters<typeof withClosingWords>[1];
+}
+
+async function runOnScreen(context: IchorContext, flags: RebootingFlags, run: ScreenRun): Promise<void> {
+  const { printResult } = run.options;
+  const { result, view, drill, closing } = await watchRun(context, flags, run);
+
+  const isIdle = result.plan?.steps.length === 0 && result.outcomes.length === 0 && !isStopped(result.plan);
+  if (isIdle)
+    for (const line of renderWarningCount(countUnprintedWarnings(context, { findings: [] }))) say(context, line);
+
+  if (printResult !== undefined && result.error !== undefined) throw result.error;
+  if (flags.output === 'text' && drill !== undefined) print(context, renderDrill(drill));
+
+  if (printResult !== undefined && result.exit === 0) printResult(result);
+  else if (flags.output === 'text') {
+    const ending = {
+      colours: stderrColours(context),
+      nodes: view.progress().nodes,
+      flags: sameFlags(flags),
+      isUnchanged: isIdle && run.operation.command === 'ichor apply',
+    };
+    say(context, renderEnding(withClosingWords(result, closing), ending));
+  }
+
+  if (result.exit !== 0) throw new Exit(result.exit);
+}
+
+/** Runs the operation with its prompts and its live view. After a failure, it prints the causes that the doctor finds. */
+async function watchRun(
   context: IchorContext,
   flags: RebootingFlags,
-  {
-    target,
-    operation,
-    options,
-  }: { readonly target: ClusterTarget; readonly operation: Operation; readonly options: RunOperationOptions },
-): Promise<void> {
+  { target, operation, options }: ScreenRun,
+): Promise<WatchedRun> {
   const { cluster } = target;
-  const planContext = { cluster, goal: operation.goal };
   const said = new Said();
-  const { printResult } = options;
-  const output = printResult === undefined ? flags.output : 'text';
+  const output = options.printResult === undefined ? flags.output : 'text';
   const view = createRunView(context, target.environment.clock, { ...flags, cluster, output, said });
   const doctor = flags.output === 'text' ? new RunDoctor(context, target, view.say) : undefined;
+
   let drill: NodeDrill | undefined;
   const sink: ClusterTarget['sink'] = (event) => {
     if (event.kind === 'drill') drill = event.drill;
     view.sink(event);
     doctor?.follow(event);
   };
+
   let shown: ShownPlan | undefined;
   const onShown = (plan: ShownPlan): void => void (shown = plan);
+  const planContext = { cluster, goal: operation.goal };
   const request = {
     ...createPrompts(context, flags, view, { ...options, planContext, onShown, said }),
     ...options.request,
   };
+
   const result = await withWarningsAsNotes(context, (host) =>
     operate({ ...host, say: view.say }, { ...target, sink }, operation, request).finally(async () => {
       await doctor?.stop();
@@ -121,24 +159,9 @@ async function runOnScreen(
     }),
   );
   if (result.exit === 3 || result.exit === 5) await doctor?.reportCauses(context.signal);
-  const isIdle = result.plan?.steps.length === 0 && result.outcomes.length === 0 && !isStopped(result.plan);
-  if (isIdle)
-    for (const line of renderWarningCount(countUnprintedWarnings(context, { findings: [] }))) say(context, line);
-  if (printResult !== undefined && result.error !== undefined) throw result.error;
-  if (flags.output === 'text' && drill !== undefined) print(context, renderDrill(drill));
-  if (printResult !== undefined && result.exit === 0) printResult(result);
-  else if (flags.output === 'text') {
-    const lacksApproval = request.approve !== undefined && request.askConsent === undefined;
-    const isUnchanged = isIdle && operation.command === 'ichor apply';
-    const ending = {
-      colours: stderrColours(context),
-      nodes: view.progress().nodes,
-      flags: sameFlags(flags),
-      isUnchanged,
-    };
-    say(context, renderEnding(withClosingWords(result, { shown, said, lacksApproval }), ending));
-  }
-  if (result.exit !== 0) throw new Exit(result.exit);
+
+  const lacksApproval = request.approve !== undefined && request.askConsent === undefined;
+  return { result, view, drill, closing: { shown, said, lacksApproval } };
 }
 
 /** The `--file` and `--world` flags, for repeating in suggested commands. */
