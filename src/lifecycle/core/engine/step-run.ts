@@ -22,7 +22,7 @@ import { deadEndError, WaitCauses, type RoundState } from './wait-cause.ts';
 import { waitForChange } from './wait-for-change.ts';
 import type { Step } from '../step/step.ts';
 import type { ActionOutcome, BootServers, Clearing, StepContext } from '../step/step-context.ts';
-import { traitsOf, type StepAction, type StepDefinition } from '../step/step-kind.ts';
+import { traitsOf, type Judgement, type StepAction, type StepDefinition } from '../step/step-kind.ts';
 import { startViolations } from './start-violations.ts';
 import { SteadinessWatch } from './steadiness.ts';
 import { OwnerWait } from './owner-wait.ts';
@@ -58,7 +58,8 @@ type IterationResult =
   /** The step is ready to act, but the concurrency limit is reached. */
   | { readonly kind: 'queue' };
 
-type Judged<Kind> = Extract<ReturnType<StepDefinition['judge']>, { readonly kind: Kind }>;
+type Done = Extract<Judgement, { readonly kind: 'done' }>;
+type Pending = Extract<Judgement, { readonly kind: 'pending' }>;
 
 export class StepRun {
   readonly #deps: StepRunDeps;
@@ -260,7 +261,7 @@ export class StepRun {
   }
 
   /** Ends a step that is done, once the cluster has recovered from it. */
-  async #finish(judgement: Judged<'done'>, observation: Observation, signal: AbortSignal): Promise<IterationResult> {
+  async #finish(judgement: Done, observation: Observation, signal: AbortSignal): Promise<IterationResult> {
     const wait = await this.#clearing.finish(observation, this.#isAway(), signal);
     if (wait !== undefined) return { kind: 'wait', wait };
 
@@ -269,15 +270,11 @@ export class StepRun {
   }
 
   /** A step that is waiting for its turn is not announced, since it would seem to have started. */
-  #announceStart({ isDue }: Judged<'pending'>, observation: Observation): void {
+  #announceStart({ isDue }: Pending, observation: Observation): void {
     if (isDue !== true || !countsTowardDisruptionLimit(this.#deps.step, observation)) this.#report.start();
   }
 
-  async #callOrWait(
-    judgement: Judged<'pending'>,
-    observation: Observation,
-    signal: AbortSignal,
-  ): Promise<IterationResult> {
+  async #callOrWait(judgement: Pending, observation: Observation, signal: AbortSignal): Promise<IterationResult> {
     const { action } = this.#deps.kind;
     const acceptedBefore = this.#acceptedCalls;
     this.#isDue = judgement.isDue === true;

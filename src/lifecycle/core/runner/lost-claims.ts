@@ -28,7 +28,6 @@ import {
   volumeAt,
   wipedPathMatcher,
   wipedReplicaMatcher,
-  type ReplicaMatcher,
 } from '../step/volume-paths.ts';
 import { wipeMarksOf } from '../step/wipes.ts';
 import { claimedPaths, claimsIn, type Place } from './claim-places.ts';
