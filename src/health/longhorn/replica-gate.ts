@@ -14,7 +14,7 @@ import type { IsWiped } from './plan-findings.ts';
 
 export type ReplicaWait = LonghornWait;
 
-export interface ReplicaGateDeps {
+interface ReplicaGateDeps {
   readonly objects: () => ObjectServer | undefined;
   readonly report: Report;
 }

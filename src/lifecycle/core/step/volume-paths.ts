@@ -18,7 +18,7 @@ export function nodeObjectName(name: string, observation: Observation): string {
   return registeredNode(name, observation)?.name ?? (facts && valueOf(facts.identity))?.hostname?.split('.')[0] ?? name;
 }
 
-export type ReplicaMatcher = (replica: ReplicaPlace) => boolean;
+type ReplicaMatcher = (replica: ReplicaPlace) => boolean;
 
 export function wipedReplicaMatcher(step: Step, observation: Observation): ReplicaMatcher {
   const node = nodeObjectName(step.node ?? '', observation);
