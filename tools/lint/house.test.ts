@@ -8,13 +8,16 @@ import { makeLintConfig, readHouse } from './make-config.ts';
 
 const root = fileURLToPath(new URL('../../', import.meta.url));
 
+const PLUGIN_FILES = ['plugin', 'packed-declarations', 'paragraphs', 'setting-strings'].map(
+  (name) => `tools/lint/${name}.js`,
+);
+
 describe('the lint rules of the house', () => {
   let dir: string;
 
   beforeEach(() => {
     dir = mkdtempSync(join(tmpdir(), 'ichor-lint-'));
-    for (const file of ['.oxlintrc.json', 'package.json', 'tools/lint/plugin.js', 'tools/lint/setting-strings.js'])
-      cpSync(join(root, file), join(dir, file));
+    for (const file of ['.oxlintrc.json', 'package.json', ...PLUGIN_FILES]) cpSync(join(root, file), join(dir, file));
   });
   afterEach(() => rmSync(dir, { recursive: true, force: true }));
 
