@@ -31,7 +31,7 @@ export function wipedReplicasFinding(node: string, places: readonly string[]): F
 export function replicasIn(
   { replicated = [] }: ClusterLoad,
   isThere: IsWiped,
-): readonly { readonly name: string; readonly isRunning: boolean }[] {
+): readonly { readonly name: string; readonly isRunning: boolean | undefined }[] {
   return replicated.flatMap(({ name, replicas }) =>
     replicas.filter(isThere).map(({ isRunning }) => ({ name: `the Longhorn volume ${name}`, isRunning })),
   );
