@@ -12,7 +12,7 @@ export type Owner =
   | { readonly kind: 'flux'; readonly by: 'Kustomization' | 'HelmRelease'; readonly name: string }
   | { readonly kind: 'argocd'; readonly application: string }
   | { readonly kind: 'helm'; readonly release: string }
-  /** The owner is a person, or a program that leaves no mark. */
+  /** A person, or a program that leaves no mark. */
   | { readonly kind: 'other'; readonly managers: readonly string[] };
 
 export const FIELD_MANAGER = 'ichor';

@@ -24,7 +24,7 @@ export type Consequence =
   | { readonly kind: 'restart-kubelet' | 'restart-dns'; readonly text: string }
   /** `text` is a clause that "until a reboot" can follow. `instead` is a sentence that says how to end it sooner. */
   | { readonly kind: 'stays'; readonly text: string; readonly instead?: string }
-  /** The value survives a reboot, so it is reported once in the plan and is not recorded on the Node. */
+  /** A reboot does not end it either, so only the plan says it. */
   | { readonly kind: 'needs-registration'; readonly text: string; readonly instead: string };
 
 export type Aftereffect = Consequence & Pick<Transition, 'memory' | 'key' | 'from' | 'to'>;

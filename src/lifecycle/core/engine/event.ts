@@ -28,8 +28,8 @@ export type EventBody =
   | { readonly kind: 'plan'; readonly plan: Plan; readonly title?: string }
   | { readonly kind: 'step-started'; readonly description: string; readonly expectedMs: number }
   /**
-   * This is sent when the wait reason changes, and again every ten seconds. `since` is the epoch time at which the wait began, excluding
-   * time in a queue.
+   * Sent when the wait reason changes, and again every ten seconds. `since` is the epoch time at which the wait began, excluding time in a
+   * queue.
    */
   | {
       readonly kind: 'step-waiting';
@@ -55,7 +55,7 @@ export type EventBody =
   | { readonly kind: 'step-skipped'; readonly evidence: string }
   /** The step cannot succeed under this plan. The run replans when the other steps have ended. */
   | { readonly kind: 'step-replanned'; readonly why: string }
-  /** The step was not run, because a step that it waits for failed or the run was stopped. */
+  /** Not run, because a step that it waits for failed or the run was stopped. */
   | { readonly kind: 'step-blocked'; readonly by: string }
   | { readonly kind: 'step-failed'; readonly code: IchorErrorCode; readonly message: string; readonly hint?: string }
   | { readonly kind: 'condition'; readonly condition: Condition }

@@ -23,7 +23,7 @@ export interface RunLeaseDeps {
 }
 
 export type Acquisition =
-  /** `releasedBy` names the holder that finished its work while this run waited. */
+  /** `releasedBy`: the holder that finished its work while this run waited. */
   | { readonly kind: 'held'; readonly releasedBy?: string | undefined }
   | { readonly kind: 'unwritable'; readonly why: string };
 

@@ -61,13 +61,13 @@ export interface Operation<Facts = unknown> {
   /** Restricts each plan to the steps that `plan/unattended.ts` allows. */
   readonly isUnattended?: true;
   /**
-   * This is true if another round must be planned after this plan has run. @deprecated For the runner only. Pass the operation to
-   * `cluster.plan` or `cluster.run`.
+   * This is true if another round must be planned after this plan has run.
+   * @deprecated For the runner only. Pass the operation to `cluster.plan` or `cluster.run`.
    */
   goesOn?(plan: Plan): boolean;
   /**
-   * This is true if a converging operation ends after this plan, because nothing can be observed afterwards. @deprecated For the runner
-   * only. Pass the operation to `cluster.plan` or `cluster.run`.
+   * This is true if a converging operation ends after this plan, because nothing can be observed afterwards.
+   * @deprecated For the runner only. Pass the operation to `cluster.plan` or `cluster.run`.
    */
   endsAfter?(plan: Plan): boolean;
   /** The run gets new secrets in `tools.rotation`. */
@@ -104,13 +104,13 @@ export interface Operation<Facts = unknown> {
    */
   perform?(run: Run<Facts>): Promise<readonly StepOutcome[]>;
   /**
-   * This is called after a round in which a step has failed, once its changes are taken back as far as they can be. @deprecated For the
-   * runner only. Pass the operation to `cluster.plan` or `cluster.run`.
+   * This is called after a round in which a step has failed, once its changes are taken back as far as they can be.
+   * @deprecated For the runner only. Pass the operation to `cluster.plan` or `cluster.run`.
    */
   afterFailure?(run: Run<Facts>, outcomes: readonly StepOutcome[]): Promise<void>;
   /**
-   * Produces the run's result. It is called only if no step has failed. @deprecated For the runner only. Pass the operation to
-   * `cluster.plan` or `cluster.run`.
+   * Produces the run's result. It is called only if no step has failed.
+   * @deprecated For the runner only. Pass the operation to `cluster.plan` or `cluster.run`.
    */
   end(run: Run<Facts>): Ending | Promise<Ending>;
 }
