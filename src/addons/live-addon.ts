@@ -37,7 +37,7 @@ export interface LiveAddon {
 
 export interface AddonQuery {
   readonly name: string;
-  /** Undefined if the cluster file no longer names the add-on. */
+  /** This is undefined if the cluster file no longer names the add-on. */
   readonly recipe: Recipe | undefined;
   /** Git owns the add-on, so its plain objects are not read. CRDs can have megabytes. */
   readonly isLeftToGit?: boolean;
@@ -46,42 +46,76 @@ export interface AddonQuery {
 }
 
 export async function readLiveAddon(server: ObjectServer, query: AddonQuery, signal: AbortSignal): Promise<LiveAddon> {
-  const { name, recipe, workloads } = query;
+  const { name, recipe } = query;
   const kinds = new KindResolver(server);
   const inventory = await readInventory(server, name, { signal });
-  const candidates = workloads.filter((workload) => recipe !== undefined && isMainWorkload(recipe, workload));
-  // Another namespace may have an Argo CD of its own.
-  const main =
-    recipe && (candidates.find(({ metadata }) => metadata.namespace === recipe.source.namespace) ?? candidates[0]);
+  const main = findMainWorkload(query);
+
   const history = await findHistory(server, candidateReleases(inventory, recipe, main), signal);
   const release = runningRevision(history);
   const released = release ? await findReleaseObjects(kinds, releaseOutline(release), release.namespace, signal) : [];
-  const { objects: listed = [], foreign = [] } = (query.isLeftToGit === true ? undefined : inventory) ?? {};
-  const manifests = listed.length === 0 ? [] : await readAppliedManifests(server, name, { signal });
+
+  const listed = query.isLeftToGit === true ? undefined : inventory;
+  const plain = await findPlainObjects({ server, kinds, signal }, name, listed?.objects ?? [], released);
+  const foreign = await Promise.all((listed?.foreign ?? []).map((object) => kinds.find(object, { signal })));
+
+  const core = [
+    ...(main === undefined ? [] : [main]),
+    ...(release === undefined && recipe !== undefined ? await plainFluxInstance(recipe, kinds, signal) : []),
+    ...existing(released).filter(({ kind }) => !NEVER_PRUNED.has(kind)),
+    ...existing([...plain, ...foreign]).filter(({ kind }) => isCoreKind(kind)),
+  ];
+  const addon = { name, inventory, release, latest: history.at(-1), released, plain };
+  const otherOwner = recipe !== undefined && runsNoPods(recipe) ? undefined : findOtherOwner(addon, core);
+  const version =
+    recipe && main && release === undefined && hasUnversionedManifests(recipe)
+      ? workloadVersion(main)
+      : runningVersion({ ...addon, otherOwner }, core);
+
+  return { ...addon, core: withoutDuplicates(core), otherOwner, version };
+}
+
+/** Prefers a workload in the add-on's own namespace, since another namespace may have an Argo CD of its own. */
+function findMainWorkload({ recipe, workloads }: AddonQuery): LiveObject | undefined {
+  if (recipe === undefined) return undefined;
+
+  const candidates = workloads.filter((workload) => isMainWorkload(recipe, workload));
+  return candidates.find(({ metadata }) => metadata.namespace === recipe.source.namespace) ?? candidates[0];
+}
+
+/** Looks up the `listed` objects that are not in the Helm release, each with the manifest that was last applied. */
+async function findPlainObjects(
+  {
+    server,
+    kinds,
+    signal,
+  }: { readonly server: ObjectServer; readonly kinds: KindResolver; readonly signal: AbortSignal },
+  addon: string,
+  listed: Inventory['objects'],
+  released: readonly AddonObject[],
+): Promise<readonly AddonObject[]> {
+  if (listed.length === 0) return [];
+
+  const manifests = await readAppliedManifests(server, addon, { signal });
   const applied = new Map(manifests.map((object) => [objectKey(referenceOf(object)), object]));
   const inRelease = new Set(released.map(({ reference }) => objectKey(reference)));
-  const plain = await Promise.all(
+
+  return Promise.all(
     listed
       .filter((object) => !inRelease.has(objectKey(object)))
       .map(async (object) => ({ ...(await kinds.find(object, { signal })), applied: applied.get(objectKey(object)) })),
   );
-  const given = await Promise.all(foreign.map((object) => kinds.find(object, { signal })));
-  const addon = { name, inventory, release, latest: history.at(-1), released, plain };
-  const core = [
-    ...(main === undefined ? [] : [main]),
-    ...(release === undefined && recipe !== undefined ? await plainFluxInstance(recipe, kinds, signal) : []),
-    ...released.flatMap(({ live }) => live ?? []).filter(({ kind }) => !NEVER_PRUNED.has(kind)),
-    ...[...plain, ...given].flatMap(({ live }) => live ?? []).filter(({ kind }) => isCoreKind(kind)),
-  ];
-  const otherOwner = recipe !== undefined && runsNoPods(recipe) ? undefined : findOtherOwner(addon, core);
-  const version =
-    main && release === undefined && hasUnversionedManifests(recipe)
-      ? workloadVersion(main)
-      : runningVersion({ ...addon, otherOwner }, core);
-  return { ...addon, core: [...new Map(core.map((live) => [live.metadata.uid, live])).values()], otherOwner, version };
 }
 
-/** The object of the chart flux-instance, where Git has it as a plain manifest. That chart has no workload to tell its owner. */
+function existing(objects: readonly FoundObject[]): readonly LiveObject[] {
+  return objects.flatMap(({ live }) => live ?? []);
+}
+
+function withoutDuplicates(objects: readonly LiveObject[]): readonly LiveObject[] {
+  return [...new Map(objects.map((live) => [live.metadata.uid, live])).values()];
+}
+
+/** Returns the object of the chart flux-instance, where Git has it as a plain manifest. That chart has no workload to tell its owner. */
 async function plainFluxInstance(
   { item, source }: Recipe,
   kinds: KindResolver,
@@ -163,7 +197,7 @@ async function findHistory(
   return [];
 }
 
-/** True if Ichor applied the object, either directly or through a Helm release. */
+/** Returns true if Ichor applied the object, either directly or through a Helm release. */
 export function isOwnObject({ name, inventory }: Pick<LiveAddon, 'name' | 'inventory'>, live: LiveObject): boolean {
   const owner = ownerOf(live);
   if (owner.kind === 'ichor') return owner.addon === name;
@@ -197,7 +231,7 @@ function findOtherOwner(
   return owners.find(({ kind }) => kind === 'helm') ?? (hasOwn || isUnfinished ? undefined : owners[0]);
 }
 
-/** The installed version. Argo CD and kustomize leave a stale Helm record behind, so for them the version is read from the workloads. */
+/** Returns the installed version. Argo CD and kustomize leave a stale Helm record behind, so for them the version is read from the workloads. */
 function runningVersion(
   { inventory, release, latest, otherOwner }: Omit<LiveAddon, 'core' | 'version'>,
   core: readonly LiveObject[],

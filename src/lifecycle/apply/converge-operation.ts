@@ -1,4 +1,4 @@
-/** `ichor apply`: plans and runs rounds of steps until the cluster matches the file, and then checks the cluster's health. */
+/** `ichor apply` plans and runs rounds of steps until the cluster matches the file, and then checks the cluster's health. */
 import { ERROR_CODES } from '../../base/errors.ts';
 import { groupBy } from '../../base/node-names.ts';
 import { plural } from '../../base/plural.ts';
@@ -54,15 +54,15 @@ import { hasUndecidedFailure } from '../../health/failing-controllers.ts';
 import { isObstacle } from '../../health/run-causes.ts';
 import { unchangedEdits, withHeldEdits, type HeldEdit } from '../core/plan/held-edits.ts';
 
-/** How long to wait after the last step for components that start on their own, such as CoreDNS. */
+/** This says how long to wait after the last step for components that start on their own, such as CoreDNS. */
 const HEALTH_TIMEOUT_MS = 10 * 60_000;
-/** How long to wait for the static pods of a rebuilt node. A longer failure has another cause. */
+/** This says how long to wait for the static pods of a rebuilt node. A longer failure has another cause. */
 const REBUILT_TIMEOUT_MS = 3 * 60_000;
 
 export interface ConvergeWork {
   /** The nodes to change. All nodes are still observed. */
   readonly nodes?: ReadonlySet<string> | undefined;
-  /** Set if this run is the last phase of a rebuild. */
+  /** This is set if this run is the last phase of a rebuild. */
   readonly rebuilds?: RebuildScope | undefined;
 }
 
@@ -216,63 +216,79 @@ async function recordAppliedAfterFailure(deps: RunDeps, signal: AbortSignal): Pr
   await deps.recordApplied?.('begun', seen, signal);
 }
 
-async function finishRun(run: Run, { nodes, rebuilds }: ConvergeWork, wasHealthy = true): Promise<Ending> {
+/** Records the run, waits for the cluster's health, and returns the ending. Of several things to say, the worst wins. */
+async function finishRun(run: Run, work: ConvergeWork, wasHealthy = true): Promise<Ending> {
+  const { parts: deps, plan, progress, signal } = run;
+  const { observation } = run.input;
+
   confirmUndone(run);
-  const {
-    parts: deps,
-    plan,
-    progress,
-    signal,
-    input: { observation },
-  } = run;
   await deps.recordApplied?.('done', observation, signal);
   await recordInstallers(run);
   await recordRootSync(run);
+
+  const [barring] = barringFindings(plan);
   // An interrupted rename leaves a duplicate NotReady Node, which remains while the step waits for its window.
   const holdsSecondNode = plan.held !== undefined && hasSecondNode(observation);
-  const [barring] = barringFindings(plan);
   // When a part of the cluster was left out, its health is reported but not waited for.
-  const isWhole = barring === undefined && nodes === undefined && !holdsSecondNode && wasHealthy;
-  const partialRunTimeoutMs = rebuilds !== undefined && barring === undefined ? REBUILT_TIMEOUT_MS : 0;
-  const { conditions, causes, evidence } = await deps.assess(
-    { observation, plan },
-    healthWaitPolicy(run, isWhole ? HEALTH_TIMEOUT_MS : partialRunTimeoutMs),
-    signal,
-  );
+  const isWhole = barring === undefined && work.nodes === undefined && !holdsSecondNode && wasHealthy;
+  const partialTimeoutMs = work.rebuilds !== undefined && barring === undefined ? REBUILT_TIMEOUT_MS : 0;
+  const policy = healthWaitPolicy(run, isWhole ? HEALTH_TIMEOUT_MS : partialTimeoutMs);
+  const health = await deps.assess({ observation, plan }, policy, signal);
+
   // Omit `run-unfinished`, because the rebuild marks that cause it are removed right after this.
-  Object.assign(progress, { conditions, causes: causes.filter(({ rule }) => rule !== 'run-unfinished') });
-  if (barring)
-    return withChanged(run, {
-      exit: ERROR_CODES.refused.exit,
-      message: barring.message,
-      ...(barring.hint === undefined ? {} : { hint: barring.hint }),
-    });
-  // Skip the checks of image and feature components while steps that may install them are deferred.
-  const isAll = (plan.held ?? plan.left) === undefined;
-  const judged = isAll ? progress.conditions : progress.conditions.filter(({ stage }) => stage !== 'parts');
-  const first = judged.find((condition) => condition.state === 'failed');
-  const unhealthy = isWhole ? unhealthyEnding(first, causes, plan) : undefined;
+  const causes = health.causes.filter(({ rule }) => rule !== 'run-unfinished');
+  Object.assign(progress, { conditions: health.conditions, causes });
+  if (barring !== undefined) {
+    const { message, hint } = barring;
+    return withChanged(run, { exit: ERROR_CODES.refused.exit, message, ...(hint !== undefined && { hint }) });
+  }
+
+  const failedCheck = firstFailedCheck(health.conditions, plan);
+  const unhealthy = isWhole ? unhealthyEnding(failedCheck, health.causes, plan) : undefined;
   if (unhealthy !== undefined) return withOpenConsents(unhealthy, plan);
 
-  const caused = findCausedFault(run, { causes, evidence });
+  const caused = findCausedFault(run, { causes: health.causes, evidence: health.evidence });
   if (caused !== undefined) return causedEnding(caused);
 
   progress.plan = await awaitEffects(run);
   const pending = pendingEnding(progress.plan, deps.cluster);
   if (pending !== undefined) return withChanged(run, pending);
 
+  return successfulEnding(run, work, { ...health, failedCheck, plan: progress.plan });
+}
+
+/** Skips the checks of image and feature components while steps that may install them are deferred. */
+function firstFailedCheck(conditions: readonly Condition[], { held, left }: Plan): Condition | undefined {
+  const hasDeferredSteps = (held ?? left) !== undefined;
+  return conditions.find(({ state, stage }) => state === 'failed' && !(hasDeferredSteps && stage === 'parts'));
+}
+
+interface FinalState {
+  readonly conditions: readonly Condition[];
+  readonly causes: readonly Cause[];
+  readonly failedCheck: Condition | undefined;
+  readonly plan: Plan;
+}
+
+/** The run has done its work, so it exits with 0. Its message still names a fault that the cluster has. */
+function successfulEnding(
+  run: Run,
+  { nodes }: ConvergeWork,
+  { conditions, causes, failedCheck, plan }: FinalState,
+): Ending {
+  const { cluster } = run.parts;
   const fault = causes.find(({ severity, rule }) => severity === 'error' && rule !== 'run-unfinished');
-  const faultText = first === undefined ? fault?.summary : unmetText(first);
-  if (nodes !== undefined) return { exit: 0, message: partialRunText(deps.cluster, nodes, faultText) };
+  const faultText = failedCheck === undefined ? fault?.summary : unmetText(failedCheck);
+  if (nodes !== undefined) return { exit: 0, message: partialRunText(cluster, nodes, faultText) };
 
   // With `cni: none` the cluster is meant to wait for its owner, and the check says for what.
   const awaited = conditions.find(({ name, state }) => name === 'nodes-ready' && state === 'waiting');
   if (fault?.rule === 'cni-missing' && awaited !== undefined)
-    return { exit: 0, message: `${deps.cluster.name} is not ready yet: ${awaited.message}` };
+    return { exit: 0, message: `${cluster.name} is not ready yet: ${awaited.message}` };
   if (faultText !== undefined)
-    return withChanged(run, { exit: 0, message: `${deps.cluster.name} is degraded: ${faultText}` });
+    return withChanged(run, { exit: 0, message: `${cluster.name} is degraded: ${faultText}` });
 
-  return { exit: 0, message: upText(deps.cluster, conditions, progress.plan) };
+  return { exit: 0, message: upText(cluster, conditions, plan) };
 }
 
 /** How a successful run ends if it has nothing to add. */
@@ -290,7 +306,7 @@ function upText({ name }: Cluster, conditions: readonly Condition[], { findings 
   return [upMessage({ name }), remark ?? []].flat().join('; ');
 }
 
-/** For a closing line that tells of something else, and would leave open whether the run did anything. */
+/** Prefixes a closing line with what the run has changed, since the line alone would not say whether it did anything. */
 function withChanged({ progress }: Run, ending: Ending): Ending {
   return { ...ending, message: [...changedClause(progress.outcomes), ending.message].join('; ') };
 }
@@ -304,8 +320,8 @@ function causedEnding({ summary, remedy }: Cause): Ending {
 }
 
 /**
- * How long to wait for transient problems to clear. For example, a VIP moves off a disconnected node only when its one-minute etcd lease
- * expires.
+ * This says how long to wait for transient problems to clear. For example, a VIP moves off a disconnected node only when its one-minute
+ * etcd lease expires.
  */
 const SETTLE_MS = 90_000;
 /** Checks that keep failing for a few seconds after a kubelet starts. */
@@ -366,8 +382,10 @@ function pendingEnding(plan: Plan, cluster: Cluster): Ending | undefined {
   const differences = pendingDifferences(plan);
   if (differences.length > 0) {
     const names = [...new Set(differences.map((difference) => difference.node))];
-    const written = differences.flatMap((own) => own.differences.flatMap((one) => asWritten(cluster, own.node, one)));
-    const settings = new Set(differences.flatMap((one) => one.differences.map(notInEffectText)));
+    const written = differences.flatMap((own) =>
+      own.differences.flatMap((difference) => asWritten(cluster, own.node, difference)),
+    );
+    const settings = new Set(differences.flatMap((group) => group.differences.map(notInEffectText)));
     return {
       exit: ERROR_CODES['changes-pending'].exit,
       message: differences.every(({ isNotInEffect }) => isNotInEffect)
@@ -391,7 +409,7 @@ function pendingHint(plan: Plan): string {
   ].join('\n');
 }
 
-/** The final message of a run on selected nodes, whose success says nothing about the whole cluster. */
+/** Returns the final message of a run on selected nodes, whose success says nothing about the whole cluster. */
 function partialRunText(cluster: Cluster, names: ReadonlySet<string>, fault: string | undefined): string {
   const chosen = cluster.nodes.filter(({ name }) => names.has(name)).map(({ name }) => name);
   const done = `nothing is left to do on ${chosen.join(', ')}`;

@@ -1,4 +1,4 @@
-/** A machine's disks, what is on them, and which one Talos is installed on. */
+/** Reads a machine's disks, what is on them, and which one Talos is installed on. */
 import type { DiscoveredVolume as ContentRow } from '../../images/disks/disk.ts';
 import { foreignContent } from '../../images/disks/foreign.ts';
 import type { CallOptions, TalosNodeSession } from '../../talos-api/port.ts';
@@ -30,13 +30,13 @@ export async function readDisks(session: TalosNodeSession, options: CallOptions)
   return disks.map((disk) => {
     const heldBy = all.filter(({ secondaryDisks }) => secondaryDisks.includes(disk.name)).map(({ name }) => name);
     return {
-      ...diskOf(disk, volumes, unknownPartitions(disk.name, volumes, devices)),
+      ...toObservedDisk(disk, volumes, unknownPartitions(disk.name, volumes, devices)),
       ...(heldBy.length > 0 && { heldBy }),
     };
   });
 }
 
-/** Reads which disk Talos is installed on. Null when Talos runs from memory. */
+/** Reads which disk Talos is installed on. The result is null when Talos runs from memory. */
 export async function readSystemDisk(session: TalosNodeSession, options: CallOptions): Promise<SystemDisk | null> {
   const system = await readOne(session, systemDiskKind, undefined, options);
   if (system === undefined || system.devPath === '') return null;
@@ -65,12 +65,16 @@ function unknownPartitions(
     .map(({ name }) => ({ devPath: `/dev/${name}`, kind: 'partition', parentDevPath: `/dev/${disk}` }));
 }
 
-function diskOf(disk: Disk, volumes: readonly DiscoveredVolume[], unknown: readonly ContentRow[]): ObservedDisk {
+function toObservedDisk(
+  disk: Disk,
+  volumes: readonly DiscoveredVolume[],
+  unknown: readonly ContentRow[],
+): ObservedDisk {
   const { name, sizeBytes, symlinks } = disk;
   const devPath = disk.devPath || `/dev/${name}`;
   const free = largestGapBytes(devPath, { partitions: volumes, diskSizes: new Map([[devPath, sizeBytes]]) });
   // Partitions show that a disk has Talos, but not to which cluster it belongs.
-  const rows = [...volumes.map(rowOf), ...unknown];
+  const rows = [...volumes.map(toContentRow), ...unknown];
   const foreign = foreignContent(devPath, rows, { isOwn: false }).filter(({ kind }) => kind !== 'talos');
   const iso = volumes.find((volume) => volume.content === 'iso9660' && [volume.name, volume.parent].includes(name));
   return {
@@ -112,7 +116,7 @@ function operatingSystemOn(disk: string, volumes: readonly DiscoveredVolume[]): 
   return types.every((type) => LOADER_TYPES.has(type) || MAC_DATA_TYPE.test(type)) ? 'possible' : 'likely';
 }
 
-function rowOf(volume: DiscoveredVolume): ContentRow {
+function toContentRow(volume: DiscoveredVolume): ContentRow {
   return {
     devPath: volume.devPath || `/dev/${volume.name}`,
     kind: volume.type === 'partition' ? 'partition' : 'disk',
@@ -132,12 +136,12 @@ function contentOf(disk: string, { name, parent, content, partitionLabel }: Disc
   return [partitionLabel || content || name];
 }
 
-/** True if Talos recognizes nothing on the disk. It may still hold data: Talos has no probe for NTFS, exFAT, bcache or a RAID member. */
+/** Returns true if Talos recognizes nothing on the disk. It may still hold data: Talos has no probe for NTFS, exFAT, bcache or a RAID member. */
 export function hasNoKnownContent({ contents, foreign, isUnread }: ObservedDisk): boolean {
   return contents.length === 0 && foreign === undefined && isUnread !== true;
 }
 
-/** True if only the kernel knows the disk's partitions, as with an MBR. Talos takes such a disk for blank, and overwrites it. */
+/** Returns true if only the kernel knows the disk's partitions, as with an MBR. Talos takes such a disk for blank, and overwrites it. */
 export function hasOnlyUnknownPartitions({ name, contents, partitions }: ObservedDisk): boolean {
   return partitions?.length === 0 && contents.length > 0 && contents.every((content) => content.startsWith(name));
 }

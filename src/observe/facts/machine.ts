@@ -1,4 +1,4 @@
-/** The system on a machine: Talos version, stage, extensions and the schematic that they came with. */
+/** Reads the system on a machine: Talos version, stage, extensions and the schematic that they came with. */
 import { comparableVersion } from '../../catalog/builds.ts';
 import { isAtLeastMinor } from '../../catalog/version.ts';
 import { createMemo } from '../../base/once.ts';
@@ -35,7 +35,7 @@ export interface ContactedMachine {
   readonly talos: string | undefined;
 }
 
-/** Undefined while the node has not published its status yet. */
+/** Returns undefined while the node has not published its status yet. */
 export async function readStage(
   session: TalosNodeSession,
   { status, talos }: ContactedMachine,
@@ -65,7 +65,7 @@ async function readPendingReboot(session: TalosNodeSession, options: CallOptions
 
 export interface ExtensionFacts {
   readonly extensions: readonly string[];
-  /** Undefined if the image was not built by an Image Factory. */
+  /** This is undefined if the image was not built by an Image Factory. */
   readonly schematic: string | undefined;
   readonly schematicText: string | undefined;
 }
@@ -93,12 +93,12 @@ export async function readKernelArgs(
   if (found === undefined || found.cmdline === '') return undefined;
   return {
     commandLine: found.cmdline.split(/\s+/).filter(Boolean).map(shownArgument),
-    ...(schematicText !== undefined && knownArguments(schematicText, () => argumentsOf(schematicText))),
+    ...(schematicText !== undefined && knownArguments(schematicText, () => schematicArguments(schematicText))),
   };
 }
 
 /** Returns nothing if the schematic cannot be parsed, as with unknown keys from a newer Image Factory. */
-function argumentsOf(schematicText: string): Omit<KernelArguments, 'commandLine'> {
+function schematicArguments(schematicText: string): Omit<KernelArguments, 'commandLine'> {
   try {
     const schematic = parseSchematic(schematicText);
     const ofSchematic = (schematic.customization?.extraKernelArgs ?? []).map(shownArgument);

@@ -170,7 +170,7 @@ async function servicesAwaitingRestart(
     ...extensions.map(({ metadata }) => ({ id: `ext-${metadata.id}`, at: metadata.updatedMs })),
   ];
   return changes.flatMap(({ id, at }) => {
-    const service = services.find((one) => one.id === id);
+    const service = services.find((candidate) => candidate.id === id);
     // An extension's config document may exist before the extension is installed.
     if (service === undefined) return [];
     const startedAt = serviceStartTime(service);
@@ -213,12 +213,12 @@ async function laggingStaticPods(
 
 const WHY_STUCK = 'its settings have changed, and the kubelet replaces no API server before it has reached one';
 
-/** True if the node's API server starts only after a restart of the kubelet. Plans, waits and the doctor all ask here. */
+/** Returns true if the node's API server starts only after a restart of the kubelet. Plans, waits and the doctor all ask here. */
 export function hasStuckKubelet(lagging: readonly LaggingComponent[] | undefined): boolean {
   return lagging?.some(({ needsKubeletRestart }) => needsKubeletRestart === true) === true;
 }
 
-/** The node's components that do not run its current config, plus its API server if `/readyz` fails. */
+/** Returns the node's components that do not run its current config, plus its API server if `/readyz` fails. */
 export function laggingComponents({ facts }: NodeObservation): readonly LaggingComponent[] {
   const laggingList = valueOf(facts.notInEffect) ?? [];
   const server = valueOf(facts.apiServer);

@@ -46,9 +46,9 @@ const BEHAVIOURS: Readonly<Record<Memory, Behaviour>> = {
   // Talos loads a module once, and never unloads it (runtime/kernel_module_spec.go).
   module: {
     values: ({ legacy, all }) =>
-      [...listAt(legacy, 'machine', 'kernel', 'modules'), ...all('KernelModuleConfig')].map((one) => [
-        (textAt(one, 'name') ?? '').replaceAll('-', '_'),
-        textsAt(one, 'parameters').join(' '),
+      [...listAt(legacy, 'machine', 'kernel', 'modules'), ...all('KernelModuleConfig')].map((entry) => [
+        (textAt(entry, 'name') ?? '').replaceAll('-', '_'),
+        textsAt(entry, 'parameters').join(' '),
       ]),
     consequences: ({ key, from = '', to = from, isUnloaded }) =>
       isUnloaded === true || from === to ? [] : [stays(`the loaded module ${key} keeps its old parameters`)],
@@ -63,7 +63,8 @@ const BEHAVIOURS: Readonly<Record<Memory, Behaviour>> = {
       if (link === undefined || transition.to !== undefined) return transition;
       const successor = after.effective.links.find(
         ({ selector, addresses }) =>
-          describeSelector(selector) === transition.key || addresses.some((one) => link.addresses.includes(one)),
+          describeSelector(selector) === transition.key ||
+          addresses.some((address) => link.addresses.includes(address)),
       );
       return successor?.mtu !== undefined || (link.isVirtual && successor === undefined) ? undefined : transition;
     },
@@ -185,7 +186,7 @@ const BEHAVIOURS: Readonly<Record<Memory, Behaviour>> = {
 
 export const MEMORIES: readonly Memory[] = Object.keys(BEHAVIOURS).filter((name): name is Memory => name in BEHAVIOURS);
 
-/** The remembered values that differ between two configs. */
+/** Returns the remembered values that differ between two configs. */
 export function transitionsOf(
   memory: Memory,
   [before, after]: readonly [ReadConfig, ReadConfig],
@@ -217,7 +218,7 @@ export function transitionsOf(
   });
 }
 
-/** Undefined if there is no value, or if the memory's consequences need none. */
+/** Returns undefined if there is no value, or if the memory's consequences need none. */
 export function shownMemoryValue(memory: Memory, key: string, value: string | undefined): Shown | undefined {
   const place = BEHAVIOURS[memory].placeOf?.(key);
 
@@ -238,7 +239,7 @@ export function aftereffectsOf(transition: Transition, earlier: readonly Afteref
   return consequences.map((consequence) => ({ ...consequence, ...digests }));
 }
 
-/** Each as `ADDRESS NAME`. */
+/** Returns each host entry as `ADDRESS NAME`. */
 function hostEntriesOf({ legacy, all }: ReadConfig): readonly string[] {
   const entries = (address: string | undefined, names: readonly string[]): readonly string[] =>
     names.map((name) => `${address} ${name}`);

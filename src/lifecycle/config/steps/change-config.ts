@@ -6,7 +6,7 @@ import { noteManifestsDue } from '../../../kubernetes/due-manifests.ts';
 import { whyChangeMustWait, whyClusterNotReady } from '../../../observe/facts/holds.ts';
 import { STATIC_POD_COMPONENTS } from '../../../observe/facts/kubernetes-components.ts';
 import { isEndpointChange, isIssuerChange, missingEndpoint } from '../../../observe/facts/new-endpoint.ts';
-import { rolloutGroupsOf, nodesInRolloutOrder } from '../../../observe/facts/node-turns.ts';
+import { nodesInRolloutOrder } from '../../../observe/facts/node-turns.ts';
 import {
   monotonicTime,
   nodeIn,
@@ -24,7 +24,7 @@ import { deadNodesLeftOut, isSafeBesideDeadNode } from '../dead-nodes.ts';
 import { nodeImageDrift } from '../../core/plan/image-drift.ts';
 import { isInstallerSetting } from '../installer-settings.ts';
 import { changeText, isSendable, isRegistrationOnlyTaint } from '../config-differences.ts';
-import { factDigests, plannedStepIds, type Draft, type Sketch } from '../../core/step/draft.ts';
+import { factDigests, type Draft, type Sketch } from '../../core/step/draft.ts';
 import { ESTIMATES_MS } from '../../core/step/estimates.ts';
 import { checkSettingsInEffect } from '../../core/step/read-backs.ts';
 import { isRepair, acceptsConfigChanges, isSentAsRepair } from '../../core/step/repairs.ts';
@@ -59,6 +59,7 @@ import { INSTALL_KERNEL_ARGUMENTS } from '../../../talos/settings/rows/storage.t
 import { correctedImages } from '../corrected-images.ts';
 import { repairsApart } from '../lasting-changes.ts';
 import { moveVipAway } from '../move-vip.ts';
+import { RolloutOrder } from '../rollout-order.ts';
 
 export type ChangeStep = NodeStep<
   ConfigChanges & {
@@ -125,16 +126,19 @@ export const changeConfig = defineStep<ChangeStep>({
 function settles(step: ChangeStep, difference: ConfigDifference, { differences }: ConfigObservation): boolean {
   if (sends(step, difference)) return true;
   // Adding or removing the whole KubeletConfig document also moves the kubelet's image field.
-  return isImageOf('kubelet', difference) && differences.some((one) => KUBELET_DOCUMENT.is(one) && sends(step, one));
+  return (
+    isImageOf('kubelet', difference) && differences.some((other) => KUBELET_DOCUMENT.is(other) && sends(step, other))
+  );
 }
 
 /** Changes the canary first, then each wave: control planes one by one, then workers. A mistake shows up on the first node. */
 export function planConfigChanges(draft: Draft): void {
   const { cluster, observation } = draft.input;
-  const whyUnhealthy = whyClusterNotReady(cluster, observation);
-  const isBesideDeadNode = deadNodesLeftOut(draft.input).length > 0;
-  const endpoint = missingEndpoint(cluster, observation);
-  const { canary } = cluster.limits;
+  const state: ClusterState = {
+    isReady: whyClusterNotReady(cluster, observation) === undefined,
+    hasDeadNode: deadNodesLeftOut(draft.input).length > 0,
+    endpoint: missingEndpoint(cluster, observation),
+  };
   const failing = failingServices(draft, (node, observed) =>
     servicesRestartedBy(
       changesWithoutReboot(observed, () => false),
@@ -142,45 +146,54 @@ export function planConfigChanges(draft: Draft): void {
       observed,
     ),
   );
-  let last: string | undefined;
-  const groupOf = rolloutGroupsOf(cluster, observation);
-  const waves = new Map<number, string[]>();
+  const order = new RolloutOrder(draft);
+
   for (const node of nodesInRolloutOrder(cluster, observation)) {
     const observed = nodeIn(observation, node.name);
     if (observed === undefined || draft.barred.has(node.name)) continue;
     if (whyChangeMustWait(cluster, observation, node.name) !== undefined) continue;
-    const sendable = [
-      ...changesWithoutReboot(observed, (one) => mayChangeManifests(draft, one)),
-      ...correctedImages(draft, observed),
-    ];
-    const differences = sendable.filter(
-      (difference) =>
-        (whyUnhealthy === undefined ||
-          isSentAsRepair(draft.input, observed, difference) ||
-          (isBesideDeadNode && isSafeBesideDeadNode(observed, difference)) ||
-          (difference.effect?.kind === 'live' && !isRewritten(observed))) &&
-        !isRegistrationOnlyTaint(node.role, difference) &&
-        !addsOnlyExistingKernelArgs(draft, observed, difference) &&
-        endpoint?.holds(difference) !== true &&
-        upgradeAwaitedBy(draft, observed, difference) === undefined &&
-        !isPlannedChange(draft, node.name, difference),
-    );
+
+    const differences = differencesToSend(draft, node, observed, state);
     if (differences.length === 0) continue;
-    const isAfterCanary = last === undefined && canary !== undefined && node.name !== canary;
-    const wave = groupOf(node.name);
-    const after = [
-      ...(last === undefined ? [] : [last]),
-      ...(isAfterCanary ? [`node-ready/${canary}`] : []),
-      ...planServiceWaits(draft, failing, { node, differences }),
-    ];
-    const before = [...waves].findLast(([number]) => number < wave)?.[1] ?? [];
-    const waitsFor = [...new Set([...plannedStepIds(draft, after), ...before])];
-    addChange(draft, { node, observed, differences, after: waitsFor });
-    waves.set(wave, [...(waves.get(wave) ?? []), `change-config/${node.name}`]);
+
+    const serviceWaits = planServiceWaits(draft, failing, { node, differences });
+    addChange(draft, { node, observed, differences, after: order.predecessors(node, serviceWaits) });
+
     // Two nodes that replace their DNS pods together may leave the cluster without one.
-    const goesAlone = isBesideDeadNode || isCompletedBy('restart-dns', observed, differences);
-    if (node.role === 'controlplane' || node.name === canary || goesAlone) last = `change-config/${node.name}`;
+    order.add(node, { goesAlone: state.hasDeadNode || isCompletedBy('restart-dns', observed, differences) });
   }
+}
+
+interface ClusterState {
+  readonly isReady: boolean;
+  /** This is true if the run leaves out a node that is dead. */
+  readonly hasDeadNode: boolean;
+  readonly endpoint: ReturnType<typeof missingEndpoint>;
+}
+
+/** Returns the node's changes that need no reboot, that are safe in the cluster's state, and that nothing else makes or holds back. */
+function differencesToSend(
+  draft: Draft,
+  node: NodeSpec,
+  observed: NodeObservation,
+  { isReady, hasDeadNode, endpoint }: ClusterState,
+): readonly ConfigDifference[] {
+  const isSafeNow = (difference: ConfigDifference): boolean =>
+    isReady ||
+    isSentAsRepair(draft.input, observed, difference) ||
+    (hasDeadNode && isSafeBesideDeadNode(observed, difference)) ||
+    (difference.effect?.kind === 'live' && !isRewritten(observed));
+  const isLeftOut = (difference: ConfigDifference): boolean =>
+    isRegistrationOnlyTaint(node.role, difference) ||
+    addsOnlyExistingKernelArgs(draft, observed, difference) ||
+    endpoint?.holds(difference) === true ||
+    upgradeAwaitedBy(draft, observed, difference) !== undefined ||
+    isPlannedChange(draft, node.name, difference);
+
+  return [
+    ...changesWithoutReboot(observed, (difference) => mayChangeManifests(draft, difference)),
+    ...correctedImages(draft, observed),
+  ].filter((difference) => isSafeNow(difference) && !isLeftOut(difference));
 }
 
 interface PendingChange {
@@ -215,9 +228,10 @@ function addRepairs(draft: Draft, change: PendingChange): PendingChange {
 export function configChangeSketch(draft: Draft, change: PendingChange): Sketch<ChangeStep> {
   const { node, observed, differences, after } = change;
   const restarts = servicesRestartedBy(differences, node, observed);
-  const isSafeRestart = restarts.length > 0 && differences.every((one) => isSafeBesideDeadNode(observed, one));
+  const isSafeRestart =
+    restarts.length > 0 && differences.every((difference) => isSafeBesideDeadNode(observed, difference));
   const without = isSafeRestart ? deadNodesLeftOut(draft.input) : [];
-  const unreported = differences.filter((one) => !isConfirmed(node, observed, one));
+  const unreported = differences.filter((difference) => !isConfirmed(node, observed, difference));
   // The edit waits for whatever its restart would wait for.
   const needsKubelet =
     isCompletedBy('restart-kubelet', observed, differences) &&
@@ -228,13 +242,15 @@ export function configChangeSketch(draft: Draft, change: PendingChange): Sketch<
       changes: differences.map(shownChange),
       places: differences.flatMap(({ place }) => place ?? []),
       restarts,
-      ...(differences.some((one) => confirmingComponent(one) === 'node') && { writesNode: true }),
+      ...(differences.some((difference) => confirmingComponent(difference) === 'node') && { writesNode: true }),
       ...(isCompletedBy('restart-dns', observed, differences) && { changesResolver: true }),
       ...(unreported.length > 0 && { unreported: unreported.map(shownChange) }),
       ...(node.role === 'controlplane' &&
-        differences.some((one) => needsManifestSync(draft, one)) && { changesManifests: true }),
-      ...(differences.some((one) => isEndpointChange(one) || isIssuerChange(one)) && { changesEndpoint: true }),
-      ...(differences.some((one) => isSentAsRepair(draft.input, observed, one)) && { mends: true }),
+        differences.some((difference) => needsManifestSync(draft, difference)) && { changesManifests: true }),
+      ...(differences.some((difference) => isEndpointChange(difference) || isIssuerChange(difference)) && {
+        changesEndpoint: true,
+      }),
+      ...(differences.some((difference) => isSentAsRepair(draft.input, observed, difference)) && { mends: true }),
       ...(without.length > 0 && { without }),
     },
     because: 'its running config differs from the file',
@@ -249,10 +265,13 @@ export function configChangeSketch(draft: Draft, change: PendingChange): Sketch<
 
 function isCompletedBy(kind: Restart, observed: NodeObservation, differences: readonly ConfigDifference[]): boolean {
   const places = differences.map(({ place }) => place);
-  return aftereffectsAt(observed, places).some((one) => one.kind === kind);
+  return aftereffectsAt(observed, places).some((aftereffect) => aftereffect.kind === kind);
 }
 
-/** True if the step observes the change's whole effect. The kernel reports the values that Talos has set, and not those that it has taken back. */
+/**
+ * Returns true if the step observes the change's whole effect. The kernel reports the values that Talos has set, and not those that it has
+ * taken back.
+ */
 function isConfirmed(node: PendingChange['node'], observed: NodeObservation, difference: ConfigDifference): boolean {
   if (aftereffectsAt(observed, [difference.place]).length > 0) return false;
   // Tailscale restarts, and keeps some of its settings all the same.
@@ -272,10 +291,10 @@ function shownChange(difference: ConfigDifference): string {
   return `${changeText(difference)}${isInstallerSetting(difference) ? ' (stored for its next upgrade)' : ''}`;
 }
 
-/** The differences that need neither a reboot nor a network change. Changes to Talos' manifests are included only with consent. */
+/** Returns the differences that need neither a reboot nor a network change. Changes to Talos' manifests are included only with consent. */
 function changesWithoutReboot(
   observed: NodeObservation,
-  takesManifests: (one: ConfigDifference) => boolean,
+  takesManifests: (difference: ConfigDifference) => boolean,
 ): readonly ConfigDifference[] {
   const config = valueOf(observed.facts.config);
   if (config === undefined || !acceptsConfigChanges(observed)) return [];
@@ -291,7 +310,7 @@ function appliesWithoutReboot(difference: ConfigDifference): boolean {
   return effect?.kind === 'live' || effect?.kind === 'restart' || isInstallerSetting(difference);
 }
 
-/** True if the change only adds kernel arguments that the running image already has. It is deferred until the next upgrade. */
+/** Returns true if the change only adds kernel arguments that the running image already has. It is deferred until the next upgrade. */
 export function addsOnlyExistingKernelArgs(
   { input }: Draft,
   observed: NodeObservation,
@@ -305,7 +324,7 @@ export function addsOnlyExistingKernelArgs(
   return hasAll && nodeImageDrift(observed, wanted).kind === 'same';
 }
 
-/** The services that the changes restart. Static pods count only on control planes. */
+/** Returns the services that the changes restart. Static pods count only on control planes. */
 function servicesRestartedBy(
   differences: readonly ConfigDifference[],
   { role }: NodeSpec,
@@ -387,10 +406,10 @@ function evidenceOf(step: ChangeStep, { facts }: NodeObservation): string {
   ].join('; ');
 }
 
-/** How long Talos' controllers may take to begin restarting the affected services. */
+/** This says how long Talos' controllers may take to begin restarting the affected services. */
 const CONTROLLER_DELAY_MS = 2_000;
 
-/** The lagging settings that the step has sent. A step that found its changes already stored cannot rule any out. */
+/** Returns the lagging settings that the step has sent. A step that found its changes already stored cannot rule any out. */
 function laggingSettingsOf(
   step: ChangeStep,
   lagging: readonly LaggingComponent[],

@@ -1,4 +1,4 @@
-/** Shared messages about an outdated bundle, an unfinished rotation and stray CAs. */
+/** Has the shared messages about an outdated bundle, an unfinished rotation and stray CAs. */
 import { IchorError } from '../../../base/errors.ts';
 import { plural } from '../../../base/plural.ts';
 import { isOutdated, outdatedSecrets, type BundleState } from '../../../observe/facts/bundle-state.ts';
@@ -35,7 +35,7 @@ export function bundleRefusal({ message, hint }: Pick<HintedFinding, 'message' |
   return new IchorError('refused', message, { hint: `${NOTHING_CHANGED} ${hint}` });
 }
 
-/** The message for a node that has neither the old nor the new Talos CA during a rotation. */
+/** Returns the message for a node that has neither the old nor the new Talos CA during a rotation. */
 export function unknownTalosCaMessage(
   node: string,
   { address }: { readonly address: string },
@@ -52,22 +52,24 @@ export function unfinishedRotation(request: string, consequence: string): IchorE
   });
 }
 
-/** One finding for each CA or service account key that nodes accept, and that neither the bundle nor the cluster file has. */
+/** Returns one finding for each CA or service account key that nodes accept, and that neither the bundle nor the cluster file has. */
 export function strayCas({
   nodes,
 }: Observation): readonly { readonly secret: SecretName; readonly finding: HintedFinding }[] {
   const all = nodes.flatMap(({ node, facts }) =>
     (valueOf(facts.bundleMatch)?.strays ?? []).map((stray) => ({ ...stray, node })),
   );
-  return [...new Map(all.map((one) => [`${one.secret} ${one.sha256}`, one])).values()].map(({ secret, sha256 }) => {
-    const names = all.filter((one) => one.secret === secret && one.sha256 === sha256).map(({ node }) => node);
-    const finding: HintedFinding = {
-      ...byRule('stray-ca'),
-      message: `${nodeListWithVerb(names, 'accept')} another ${SECRET_TITLES[secret]} (SHA-256 ${sha256}) that is in neither the bundle nor the cluster file`,
-      hint: `If somebody has begun a rotation, finish it with their bundle. Otherwise \`ichor rotate ${secret}\` or \`ichor rotate all\` removes the extra CA. To keep that CA, add it to the cluster file with a patch.`,
-    };
-    return { secret, finding };
-  });
+  return [...new Map(all.map((stray) => [`${stray.secret} ${stray.sha256}`, stray])).values()].map(
+    ({ secret, sha256 }) => {
+      const names = all.filter((stray) => stray.secret === secret && stray.sha256 === sha256).map(({ node }) => node);
+      const finding: HintedFinding = {
+        ...byRule('stray-ca'),
+        message: `${nodeListWithVerb(names, 'accept')} another ${SECRET_TITLES[secret]} (SHA-256 ${sha256}) that is in neither the bundle nor the cluster file`,
+        hint: `If somebody has begun a rotation, finish it with their bundle. Otherwise \`ichor rotate ${secret}\` or \`ichor rotate all\` removes the extra CA. To keep that CA, add it to the cluster file with a patch.`,
+      };
+      return { secret, finding };
+    },
+  );
 }
 
 const MAX_NAMES = 5;

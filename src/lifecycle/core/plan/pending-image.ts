@@ -35,7 +35,7 @@ export function isInstallerChange(difference: ConfigDifference): boolean {
   return INSTALLER_IMAGE.is(difference);
 }
 
-/** Where the node differs both from the file and from the image that was applied. */
+/** Returns the points in which the node differs both from the file and from the image that was applied. */
 export function imageFaults(seen: NodeObservation, wanted: WantedImage, applied: AppliedValues): ImageFaults {
   const { added, removed } = extensionDrift(valueOf(seen.facts.extensions) ?? [], wanted);
   const wasApplied = (name: string): boolean => applied.has(extensionId(name));
@@ -44,7 +44,7 @@ export function imageFaults(seen: NodeObservation, wanted: WantedImage, applied:
       ...new Set([...added, ...lackedExtensions(seen, wanted)].filter(wasApplied)),
       ...removed.filter((name) => !wasApplied(name)),
     ],
-    kernelArgs: lackedArguments(seen, wanted).filter((one) => applied.has(argumentId(one))),
+    kernelArgs: lackedArguments(seen, wanted).filter((argument) => applied.has(argumentId(argument))),
     hasOtherSchematic: applied.hasOtherThan(SCHEMATIC_ID, valueOf(seen.facts.schematic) ?? ''),
   };
 }

@@ -25,7 +25,7 @@ export async function wipedDataWithoutApi(
   if (load !== undefined)
     return [
       ...steps.flatMap((step, index) => wipedClaimFindings(step, load, observation, steps.slice(0, index))),
-      ...unmounting.flatMap((one) => unmountedDataFindings(one, load, observation)),
+      ...unmounting.flatMap((unmount) => unmountedDataFindings(unmount, load, observation)),
     ];
   const findings = steps.map(async (step) =>
     wipedFolderFindings(step, await readFolders(step.node ?? '', access), observation),
@@ -54,7 +54,7 @@ export async function readStoredLoad({ nodes }: Observation, access: Access): Pr
   return newest?.load;
 }
 
-/** The folders that do not belong to Talos or Kubernetes. Undefined if the node cannot list them. */
+/** Returns the folders that do not belong to Talos or Kubernetes. The result is undefined if the node cannot list them. */
 async function readFolders(name: string, access: Access): Promise<readonly string[] | undefined> {
   try {
     const node = await openNode(name, access);

@@ -1,7 +1,6 @@
 /** Predicts problems with a plan's drains, so that they are reported before anything is disrupted. */
 import { messageOf } from '../../../base/errors.ts';
 import { readLoad } from '../../../kubernetes/drain/load.ts';
-import type { Longhorn } from '../../../kubernetes/drain/longhorn.ts';
 import { drainScope, type SchedulingNode } from '../../../kubernetes/drain/placement.ts';
 import { podName } from '../../../kubernetes/drain/pods.ts';
 import {
@@ -34,7 +33,7 @@ import type { Step } from '../step/step.ts';
 import { isWipe, storageSkippedBefore } from '../step/wipes.ts';
 import { readAddonWorkloads } from './addon-workloads.ts';
 import { readStoredLoad, wipedDataWithoutApi } from './data-without-api.ts';
-import { withCurrentLonghornAdvice, withLonghornAdvice } from './longhorn-advice.ts';
+import { withCurrentReplicaAdvice, withReplicaAdvice } from './replica-advice.ts';
 import {
   lostDataFindings,
   overwrittenClaimFindings,
@@ -57,7 +56,10 @@ interface Planned {
   readonly isPreview?: boolean | undefined;
 }
 
-/** A plan that disrupts no node, and wipes or unmounts nothing, gets only Longhorn's advice, and only as a preview. */
+/**
+ * Adds the findings about drains and lost data to a plan. A plan that disrupts no node, and wipes or unmounts nothing, gets only the
+ * advice on replicated storage, and only as a preview.
+ */
 export async function withDrainFindings(
   tools: Pick<StepTools, 'kubernetes' | 'confirmed' | 'reach' | 'gateCommands'>,
   planned: Planned,
@@ -72,7 +74,7 @@ export async function withDrainFindings(
   const unmounting = unmountingsIn(plan);
   const session = tools.kubernetes?.();
   if (nodes.length + wiping.length + deleting.length + unmounting.length === 0)
-    return session && planned.isPreview ? withCurrentLonghornAdvice(plan, session.objects, observation, signal) : plan;
+    return session && planned.isPreview ? withCurrentReplicaAdvice(plan, session.objects, observation, signal) : plan;
   const withoutApi = (why: readonly Finding[]): Promise<Plan> => withStoredData(tools, planned, why, signal);
   if (session === undefined) return withoutApi(wiping.some((step) => traitsOf(step).resetsNode) ? [WITHOUT_API] : []);
   let load: ClusterLoad;
@@ -109,17 +111,13 @@ export async function withDrainFindings(
       ...storage,
       ...findings,
       ...lostDataFindings({ wiping: marked.steps.filter(isWipe), deleting }, load, observation),
-      ...unmounting.flatMap((one) => unmountedDataFindings(one, load, observation)),
+      ...unmounting.flatMap((unmount) => unmountedDataFindings(unmount, load, observation)),
     ],
   };
-  return withLonghornAdvice(found, longhornIn(load), observation);
+  return withReplicaAdvice(found, load, observation);
 }
 
-function longhornIn(load: ClusterLoad | undefined): Longhorn {
-  return { disks: load?.longhornDisks ?? [], volumes: load?.replicated ?? [] };
-}
-
-/** For when Kubernetes does not answer, which `why` reports. */
+/** Reports the lost data when the Kubernetes API is unreachable. `why` has the findings that say so. */
 async function withStoredData(
   { reach, confirmed }: Pick<StepTools, 'confirmed' | 'reach'>,
   planned: Planned,
@@ -137,7 +135,7 @@ async function withStoredData(
     access,
   );
   const found = { ...marked, findings: [...marked.findings, ...why, ...wiped] };
-  return withLonghornAdvice(found, longhornIn(load), observation);
+  return withReplicaAdvice(found, load, observation);
 }
 
 /** Names the claims on the disks that installs overwrite. Only a running cluster knows them; a Node that is deleted has its own finding. */
@@ -160,7 +158,7 @@ export async function readOverwrittenClaims(
   }
 }
 
-/** The ids of the node's drains, unless a gate's command may change the budgets before them, or the run has a repair to make. */
+/** Returns the ids of the node's drains, unless a gate's command may change the budgets before them, or the run has a repair to make. */
 function certainDrains(
   node: string,
   { steps }: Plan,
@@ -177,7 +175,7 @@ function changesHostname(name: string, { steps }: Plan, observation: Observation
   return steps.some((step) => step.node === name && changes.some((change) => sends(step, change)));
 }
 
-/** The mark is only for `shownActions`. The engine decides again when the node's turn comes. */
+/** Marks a step whose node has no pods that can move. The mark is only for `shownActions`. The engine decides again when the node's turn comes. */
 function markIfUndrained(step: Step, observation: Observation, load: ClusterLoad): Step {
   const node = registeredNode(step.node ?? '', observation);
   if (node === undefined || !isDrained(step, observation) || drainScope(node.name, load).kind !== 'none') return step;

@@ -1,9 +1,16 @@
-/** Finds the claims, host folders and Longhorn replicas whose data a step destroys or unmounts. */
+/** Finds the claims, host folders and storage replicas whose data a step destroys or unmounts. */
 import { optional } from '../../../base/record.ts';
 import { shellWord } from '../../../base/shell-word.ts';
 import { VOLUME_BACKUP_PLACES } from '../../../catalog/features/volume-backup.ts';
 import { mountPathOf } from '../../../images/disks/volume-documents.ts';
-import { losingLastReplica } from '../../../kubernetes/drain/longhorn.ts';
+import {
+  AWAITED_REPLICAS,
+  LAST_REPLICA,
+  lastReplicas,
+  MORE_REPLICAS,
+  REPLICA_NAMESPACE,
+  wipedReplicasFinding,
+} from '../../../health/longhorn/lost-replicas.ts';
 import { podName } from '../../../kubernetes/drain/pods.ts';
 import { claimsOn, type ClusterLoad } from '../../../kubernetes/drain/preview.ts';
 import { registeredNode } from '../../../observe/facts/kubernetes-nodes.ts';
@@ -21,12 +28,11 @@ import {
   volumeAt,
   wipedPathMatcher,
   wipedReplicaMatcher,
-  type ReplicaMatcher,
 } from '../step/volume-paths.ts';
 import { wipeMarksOf } from '../step/wipes.ts';
 import { claimedPaths, claimsIn, type Place } from './claim-places.ts';
 
-/** The claims of a node that is both wiped and deleted are reported once. */
+/** Reports the data that the steps destroy. The claims of a node that is both wiped and deleted are reported once. */
 export function lostDataFindings(
   { wiping, deleting }: Readonly<Record<'wiping' | 'deleting', readonly Step[]>>,
   load: ClusterLoad,
@@ -36,7 +42,7 @@ export function lostDataFindings(
     const isDeleted = deleting.some(({ node }) => node === step.node);
     return isDeleted
       ? [
-          ...hostPathFindings(wipeOf(step, observation), load, observation),
+          ...hostPathFindings(lossByWipe(step, observation), load, observation),
           ...replicaPlaceFindings(step, load, observation),
         ]
       : wipedClaimFindings(step, load, observation, wiping.slice(0, index));
@@ -76,10 +82,10 @@ export function wipedClaimFindings(
   const node = nodeObjectName(name, observation);
   // A CSI driver does not report a volume's path.
   const unknown = claimsOn(node, load).filter((claim) => !load.claimPaths?.get(claim));
-  const gone = earlier.map((one) => wipedReplicaMatcher(one, observation));
+  const gone = earlier.map((wipe) => wipedReplicaMatcher(wipe, observation));
   const warn = volumeWarningFactory(name, name);
   return [
-    ...placeFindings(wipeOf(step, observation), load, observation),
+    ...placeFindings(lossByWipe(step, observation), load, observation),
     ...warn(
       'the data of these claims is on one of its disks, and may be wiped',
       describeClaims(unknown, load),
@@ -94,14 +100,17 @@ export function wipedClaimFindings(
   ];
 }
 
-/** What an install erases of an earlier Talos, such as `EPHEMERAL` and `u-data`. Empty for any other step. */
+/** What an install erases of an earlier Talos, such as `EPHEMERAL` and `u-data`. The result is empty for any other step. */
 export function overwrittenVolumes(step: Step): readonly string[] {
   const { enrollsMachine, destroys } = traitsOf(step);
   const losses = enrollsMachine === true ? (destroys?.destroys ?? []) : [];
   return losses.flatMap((loss) => /^(EPHEMERAL|u-\S+) on /.exec(loss)?.[1] ?? []);
 }
 
-/** A machine in maintenance mode mounts nothing, so only the label of a partition that stays proves that a claim is safe. */
+/**
+ * Reports the PVCs on the disks that an install overwrites. A machine in maintenance mode mounts nothing, so only the label of a partition
+ * that stays proves that a claim is safe.
+ */
 export function overwrittenClaimFindings(step: Step, load: ClusterLoad, observation: Observation): readonly Finding[] {
   const name = step.node ?? '';
   const erased = overwrittenVolumes(step);
@@ -173,7 +182,7 @@ interface Loss extends Place {
   readonly erased?: readonly string[];
 }
 
-function wipeOf(step: Step, observation: Observation): Loss {
+function lossByWipe(step: Step, observation: Observation): Loss {
   const name = step.node ?? '';
   const facts = nodeIn(observation, name)?.facts;
   const has = wipedPathMatcher(step, facts);
@@ -228,7 +237,7 @@ function keepHint(
   return `${backup === 'none' ? 'Ichor has no backup of them. ' : ''}${copyHint(name, paths, observation)}`;
 }
 
-/** The claims, host folders and last Longhorn replicas that the node loses with EPHEMERAL. A claim without a known path counts. */
+/** Returns the claims, host folders and last replicas that the node loses with EPHEMERAL. A claim without a known path counts. */
 export function dataOnEphemeral(name: string, load: ClusterLoad, observation: Observation): readonly string[] {
   const node = nodeObjectName(name, observation);
   const isWiped = pathMatcher({ volumes: ['EPHEMERAL'], disks: [] }, nodeIn(observation, name)?.facts);
@@ -240,7 +249,7 @@ export function dataOnEphemeral(name: string, load: ClusterLoad, observation: Ob
   return [...claims, ...hostPathUsers(node, load, isWiped).keys(), ...replicas];
 }
 
-/** Names Longhorn's disks that the step wipes, each with the Talos volume on which it lies. */
+/** Names the disks with replicas that the step wipes, each with the Talos volume on which it lies. */
 function replicaPlaceFindings(
   step: Step,
   { replicaPlaces = [] }: ClusterLoad,
@@ -252,9 +261,8 @@ function replicaPlaceFindings(
     const volume = volumeAt(path, (facts && valueOf(facts.volumes)) ?? []);
     return volume === undefined ? path : `${path}, on ${volume.id}`;
   });
-  if (places.length === 0) return [];
-  const message = `${node}: Longhorn keeps its replicas in ${places.join(', and in ')}, and they are wiped`;
-  return [{ ...byRule('replicas-wiped'), message, node }];
+
+  return places.length === 0 ? [] : [wipedReplicasFinding(node, places)];
 }
 
 /** Reports the host folders that are lost, with the pods that use them directly or through a volume that is bound to no node. */
@@ -269,7 +277,7 @@ function hostPathFindings({ name, has, fate }: Loss, load: ClusterLoad, observat
 }
 
 /** The host folders of their pods hold replicas and PVCs, which are reported by themselves. */
-const STORAGE_NAMESPACES: readonly string[] = ['longhorn-system', VOLUME_BACKUP_PLACES.namespace];
+const STORAGE_NAMESPACES: readonly string[] = [REPLICA_NAMESPACE, VOLUME_BACKUP_PLACES.namespace];
 
 function hostPathUsers(
   node: string,
@@ -277,7 +285,9 @@ function hostPathUsers(
   isWiped: (path: string) => boolean,
 ): ReadonlyMap<string, ReadonlySet<string>> {
   const users = new Map<string, Set<string>>();
-  for (const pod of load.pods.filter((one) => one.node === node && !STORAGE_NAMESPACES.includes(one.namespace))) {
+  for (const pod of load.pods.filter(
+    (candidate) => candidate.node === node && !STORAGE_NAMESPACES.includes(candidate.namespace),
+  )) {
     const unpinned = pod.claims.filter((claim) => !load.localClaims.has(`${pod.namespace}/${claim}`));
     const paths = [...pod.hostPaths, ...unpinned.flatMap((claim) => claimedPaths(pod, claim, load))];
     for (const path of paths.filter(isWiped)) users.set(path, (users.get(path) ?? new Set<string>()).add(podName(pod)));
@@ -285,7 +295,7 @@ function hostPathUsers(
   return users;
 }
 
-/** For when the pods are unknown. `folders` is undefined if the node could not list its folders either. */
+/** Reports the wiped folders when the pods are unknown. `folders` is undefined if the node could not list its folders either. */
 export function wipedFolderFindings(
   step: Step,
   folders: readonly string[] | undefined,
@@ -304,7 +314,10 @@ export function wipedFolderFindings(
   );
 }
 
-/** The copy goes through the Talos API, so it works without Kubernetes. Only the archive form keeps the files' owners. */
+/**
+ * Returns the commands that copy the data first. The copy goes through the Talos API, so it works without Kubernetes. Only the archive
+ * form keeps the files' owners.
+ */
 function copyHint(node: string, paths: readonly string[], observation: Observation): string {
   const folders = paths.filter((path) => !path.startsWith('/dev/')).toSorted();
   if (folders.length === 0) return 'Copy the data first if you need it.';
@@ -316,20 +329,6 @@ function copyHint(node: string, paths: readonly string[], observation: Observati
     nodeIn(observation, node)?.reached.kind === 'secure' ? 'copy it first' : 'start the node and copy it first';
   const lead = `An etcd backup does not hold this data. To keep it, ${first} (docs/guide/first-volume.md puts it back):`;
   return [lead, ...commands].join('\n    ');
-}
-
-const LAST_REPLICA = 'these Longhorn volumes lose their last complete replica';
-const AWAITED_REPLICAS = 'The run waits before this wipe until they have a replica on another disk.';
-const MORE_REPLICAS =
-  'Give these volumes a replica on another node first, or back them up with Longhorn. Ichor knows nothing of its backups.';
-
-/** The volumes that lose all replicas which the earlier wipes have left. */
-function lastReplicas(
-  { replicated = [] }: ClusterLoad,
-  isLost: ReplicaMatcher,
-  gone: readonly ReplicaMatcher[] = [],
-): readonly string[] {
-  return losingLastReplica(replicated, isLost, gone).map(({ name }) => name);
 }
 
 function volumeWarningFactory(

@@ -1,6 +1,6 @@
 /**
- * The one guard for a step that changes what lies at a mount path of a running node. Talos unmounts a volume that a pod uses, and mounts over
- * files, without an error. The pod keeps its old mount, and finds its data gone at its next start.
+ * This is the one guard for a step that changes what lies at a mount path of a running node. Talos unmounts a volume that a pod uses, and
+ * mounts over files, without an error. The pod keeps its old mount, and finds its data gone at its next start.
  */
 import { IchorError } from '../../../base/errors.ts';
 import { once } from '../../../base/once.ts';
@@ -20,6 +20,7 @@ import { isBelowMountOf, nodeObjectName, pathMatcher } from '../step/volume-path
 import { claimsIn, usesPlace, type Place } from './claim-places.ts';
 import { readConfiguredMounts } from './configured-mounts.ts';
 import { placeFindings } from './lost-claims.ts';
+import { replicasIn } from '../../../health/longhorn/lost-replicas.ts';
 
 type Access = Pick<StepContext, 'cluster' | 'kubernetes' | 'reach' | 'observation' | 'signal'>;
 
@@ -29,7 +30,7 @@ export type MountArguments = {
   covers?: Texts;
   /** The claims and folders that lose their data. */
   takesFrom?: Texts;
-  /** Why the step is refused now. */
+  /** This says why the step is refused now. */
   inUse?: string;
 };
 
@@ -37,14 +38,14 @@ interface MountUse {
   readonly id: string;
   /** The step mounts the volume at a new path. */
   readonly isNew: boolean;
-  /** That path has files. */
+  /** That path already has files, which the volume would hide. */
   readonly isCovered: boolean;
   readonly owners: Texts;
-  /** Undefined if they are unknown. */
+  /** This is undefined if they are unknown. */
   readonly users: readonly { readonly name: string; readonly isEnding: boolean }[] | undefined;
 }
 
-/** Undefined if Kubernetes does not answer. */
+/** This is undefined if Kubernetes does not answer. */
 type ReadLoad = () => Promise<ClusterLoad | undefined>;
 
 /** A tree with more folders than this counts as data, even without a file. */
@@ -60,10 +61,12 @@ export async function withMountUse(plan: Plan, access: Access): Promise<Plan> {
     if (configured.takesFrom.length > 0) return { ...step, args: { ...step.args, takesFrom: configured.takesFrom } };
     // The step asks again before it acts, and then fails if it cannot read the node.
     const uses = (await unlessUnread(readMountUse(step, access, read), access)) ?? [];
-    return uses.length === 0 ? step : { ...step, args: { ...step.args, ...argumentsOf(step, uses) } };
+    return uses.length === 0 ? step : { ...step, args: { ...step.args, ...mountArguments(step, uses) } };
   };
   const steps = await Promise.all(plan.steps.map(mark));
-  const held = await Promise.all((plan.held ?? []).map(async (one) => ({ ...one, step: await mark(one.step) })));
+  const held = await Promise.all(
+    (plan.held ?? []).map(async (heldStep) => ({ ...heldStep, step: await mark(heldStep.step) })),
+  );
   const refusal = refusalUnderPods(steps);
   const findings = [
     ...plan.findings,
@@ -73,7 +76,10 @@ export async function withMountUse(plan: Plan, access: Access): Promise<Plan> {
   return { ...plan, steps, findings, ...(held.length > 0 && { held }) };
 }
 
-/** The plan keeps such steps, so that it can be reviewed while the application still runs. */
+/**
+ * Returns the refusal of steps that change a mount while pods use it. The plan keeps such steps, so that it can be reviewed while the
+ * application still runs.
+ */
 export function refusalUnderPods(steps: readonly Step[]): IchorError | undefined {
   const reasons = steps.flatMap(({ args: { inUse } }) => (typeof inUse === 'string' ? inUse : []));
   return reasons.length === 0 ? undefined : inUseError(reasons.join('; '));
@@ -82,7 +88,7 @@ export function refusalUnderPods(steps: readonly Step[]): IchorError | undefined
 /** Call right before the change. Throws under a pod, or over files that the plan did not show. Asks for a retry while pods terminate or are unknown. */
 export async function guardMounts(step: Step<MountArguments>, access: Access): Promise<ActionOutcome | undefined> {
   const uses = await readMountUse(step, access, loadReader(access));
-  const { inUse, covers = [] } = argumentsOf(step, uses);
+  const { inUse, covers = [] } = mountArguments(step, uses);
   if (inUse !== undefined) throw inUseError(inUse);
   const unplanned = covers.filter((id) => step.args.covers?.includes(id) !== true);
   if (unplanned.length > 0)
@@ -105,7 +111,7 @@ function inUseError(message: string): IchorError {
   });
 }
 
-function argumentsOf({ node }: Step, uses: readonly MountUse[]): MountArguments {
+function mountArguments({ node }: Step, uses: readonly MountUse[]): MountArguments {
   const covers = uses.flatMap(({ id, isCovered }) => (isCovered ? id : []));
   const takesFrom = [...new Set(uses.flatMap(({ owners }) => owners))];
   const reasons = uses.flatMap(({ id, isNew, users = [] }) => {
@@ -130,7 +136,7 @@ async function readMountUse(step: Step, access: Access, read: ReadLoad): Promise
   const node = nodeObjectName(name, access.observation);
   const uses: MountUse[] = [];
 
-  for (const id of [...releases.filter((one) => isWorkingVolume(one, facts)), ...adds]) {
+  for (const id of [...releases.filter((volume) => isWorkingVolume(volume, facts)), ...adds]) {
     const isNew = adds.includes(id);
     const content = isNew ? await readContent(name, id, access) : undefined;
     const mount = { id, isNew, isCovered: content === 'files' };
@@ -141,7 +147,7 @@ async function readMountUse(step: Step, access: Access, read: ReadLoad): Promise
     if (load !== undefined) {
       // A Pending pod has not mounted a folder that does not exist. It may be waiting for this very volume.
       const pods = content === 'absent' ? load.pods.filter(({ phase }) => phase !== 'Pending') : load.pods;
-      uses.push({ ...mount, ...useIn({ ...load, pods }, node, place) });
+      uses.push({ ...mount, ...findUsers({ ...load, pods }, node, place) });
       continue;
     }
 
@@ -166,16 +172,16 @@ async function readConfiguredUse(
   const load = await read();
   if (load === undefined) return { takesFrom: changes.flatMap(({ mounts = [] }) => mounts), findings: [] };
   const node = nodeObjectName(name, access.observation);
-  const owners = changes.flatMap((one) =>
-    one.isOfKubelet ? claimsIn(one, node, load) : useIn(load, node, one).owners,
+  const owners = changes.flatMap((change) =>
+    change.isOfKubelet ? claimsIn(change, node, load) : findUsers(load, node, change).owners,
   );
   return {
     takesFrom: [...new Set(owners)],
-    findings: changes.flatMap((one) => placeFindings({ ...one, name }, load, access.observation)),
+    findings: changes.flatMap((change) => placeFindings({ ...change, name }, load, access.observation)),
   };
 }
 
-/** False for a volume that has failed, or whose disk is gone. Device-mapper devices are not among the disks. */
+/** Returns false for a volume that has failed, or whose disk is gone. Device-mapper devices are not among the disks. */
 export function isWorkingVolume(id: string, facts: NodeFacts | undefined): boolean {
   const { phase, disk } = (facts && valueOf(facts.volumes))?.find((volume) => volume.id === id) ?? {};
   if (phase !== 'ready') return false;
@@ -183,15 +189,14 @@ export function isWorkingVolume(id: string, facts: NodeFacts | undefined): boole
   return (facts && valueOf(facts.disks))?.some(({ devPath }) => devPath === disk) ?? true;
 }
 
-function useIn(load: ClusterLoad, node: string, place: Place): Pick<MountUse, 'owners' | 'users'> {
+function findUsers(load: ClusterLoad, node: string, place: Place): Pick<MountUse, 'owners' | 'users'> {
   const isThere = place.has;
   const claims = claimsIn(place, node, load);
   const pods = load.pods.filter((pod) => pod.node === node && usesPlace(pod, place, load));
-  const replicated = (load.replicated ?? []).flatMap(({ name, replicas }) =>
-    replicas
-      .filter((replica) => replica.node === node && isThere(replica.path))
-      .map(({ isRunning }) => ({ name: `the Longhorn volume ${name}`, isRunning, isEnding: false })),
-  );
+  const replicated = replicasIn(load, (replica) => replica.node === node && isThere(replica.path)).map((replica) => ({
+    ...replica,
+    isEnding: false,
+  }));
   return {
     owners: [
       ...claims,

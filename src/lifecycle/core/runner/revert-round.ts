@@ -27,7 +27,10 @@ import { COMPONENT_FACTS, stateOfComponent } from '../step/components.ts';
 
 const KEY_HINT = 'With `limits.onFailure: revert` in the cluster file, Ichor takes such a change back by itself.';
 
-/** A component may crash only after its step has ended, as a controller does when it becomes the leader. That step then fails after all. */
+/**
+ * Turns late crashes into failed outcomes. A component may crash only after its step has ended, as a controller does when it becomes the
+ * leader. That step then fails after all.
+ */
 export async function withLateBreaks(
   { engine, signal }: Run,
   log: ChangeLog,
@@ -63,7 +66,7 @@ function hasLaterRestart(change: Change, { changes }: ChangeLog): boolean {
     .some(({ step, watch }) => step.node === change.step.node && watch.followed.length > 0);
 }
 
-/** True if the round has seen something broken that worked before it. */
+/** Returns true if the round has seen something broken that worked before it. */
 function hasBreak({ changes }: ChangeLog, outcomes: readonly StepOutcome[]): boolean {
   return changes.some(({ broke }) => broke !== undefined) || failedPodTest(outcomes) !== undefined;
 }
@@ -74,7 +77,7 @@ function failedPodTest(outcomes: readonly StepOutcome[]): StepOutcome | undefine
   );
 }
 
-/** The exit code stays that of the failure. */
+/** Reverts the changes of a failed round. The exit code stays that of the failure. */
 export async function revertRound(
   run: Run,
   log: ChangeLog,
@@ -111,7 +114,7 @@ export async function revertRound(
   return describeResult(failure, { choice, log, results, suspects, followsRun });
 }
 
-/** For a run that is interrupted: what becomes of the changes that only it could have taken back. Undefined if it has none. */
+/** Tells the user of an interrupted run what becomes of the changes that only this run could have reverted. Returns undefined if there are none. */
 export function lostWayBackHint(log: ChangeLog | undefined, { outcomes }: Progress): string | undefined {
   const isBack = ({ step }: Change): boolean =>
     outcomes.some((outcome) => outcome.kind === 'done' && outcome.step.id === revertIdOf(step));
@@ -119,11 +122,11 @@ export function lostWayBackHint(log: ChangeLog | undefined, { outcomes }: Progre
   if (log === undefined || left.length === 0) return undefined;
 
   return hasBreak(log, outcomes) || outcomes.some(({ kind }) => kind === 'failed')
-    ? `The failed change may still be on ${nodesOf(left)}, and no later run takes it back. Correct the edit in the file, and run \`ichor apply\`.`
-    : `Run the same command again to continue. It cannot take back what this run has changed on ${nodesOf(left)}.`;
+    ? `The failed change may still be on ${changedNodesText(left)}, and no later run takes it back. Correct the edit in the file, and run \`ichor apply\`.`
+    : `Run the same command again to continue. It cannot take back what this run has changed on ${changedNodesText(left)}.`;
 }
 
-/** A fault that fails the pod test whatever the configs are. */
+/** Returns a fault that fails the pod test whatever the configs are. */
 async function whyPodTestMayMislead({ parts, input, signal }: Run): Promise<string | undefined> {
   const nodes = input.observation.nodes.filter(({ reached }) => reached.kind === 'secure').map(({ node }) => node);
   const seen = await parts.observer.observe({ nodes, facts: COMPONENT_FACTS, kubernetes: false }, signal);
@@ -136,7 +139,7 @@ async function whyPodTestMayMislead({ parts, input, signal }: Run): Promise<stri
   return managers.has('down') && !managers.has('sound') ? 'no controller manager runs yet' : undefined;
 }
 
-/** The events reach the journal, so the log outlives the pod that the revert replaces. */
+/** Emits the logs of what has broken. The events reach the journal, so the log outlives the pod that the revert replaces. */
 async function keepEvidence({ parts, signal }: Run, reverted: readonly Change[]): Promise<void> {
   for (const { step, watch, broke } of reverted) {
     const lines = broke === undefined ? [] : await watch.readEvidence(broke, signal);
@@ -209,15 +212,15 @@ function describeResult(failure: Ending, { choice, log, results, suspects, follo
 
   const sentences = [
     failure.message,
-    back.length > 0 && `The change was taken back on ${nodesOf(back)}${how}`,
+    back.length > 0 && `The change was taken back on ${changedNodesText(back)}${how}`,
     error && `${isComplete ? 'The cluster is not sound again' : 'The way back has failed'}: ${error.message}`,
   ];
 
   return withHints({ ...failure, message: sentences.filter(Boolean).join('. ') }, [
     isComplete && keeping.length === 0 && !followsRun && 'No node has the change.',
     followsRun && 'What an earlier run has changed stays.',
-    isComplete && keeping.length > 0 && `The change stays on ${nodesOf(keeping)}.`,
-    !isComplete && `The way back is not tried again, and the change may still be on ${nodesOf(keeping)}.`,
+    isComplete && keeping.length > 0 && `The change stays on ${changedNodesText(keeping)}.`,
+    !isComplete && `The way back is not tried again, and the change may still be on ${changedNodesText(keeping)}.`,
     ...keptTexts(choice),
     ...credentialTexts(back),
     error?.hint ?? (!isCrashGone && failure.hint?.replace(WAITING_IS_USELESS, '')),
@@ -251,7 +254,7 @@ function credentialTexts(back: readonly Change[]): readonly string[] {
   return [`The former config may have an old credential, which is in use again: ${[...new Set(labels)].join(', ')}.`];
 }
 
-function nodesOf(changes: readonly Change[]): string {
+function changedNodesText(changes: readonly Change[]): string {
   return nodesText([...new Set(changes.flatMap(({ step }) => step.node ?? []))].toSorted());
 }
 

@@ -12,7 +12,10 @@ import type { Plan } from '../plan/plan.ts';
 import { kindOf } from '../step/step-kind.ts';
 import type { RunDeps } from './operation.ts';
 
-/** The findings stop nothing: the plan has seen the state only once, and its other steps can still be done. */
+/**
+ * Warns of what the plan's steps would wait for. The findings stop nothing: the plan has seen the state only once, and its other steps can
+ * still be done.
+ */
 export async function withWaitFindings(
   { cluster, readCauses, tools }: RunDeps,
   known: Planned,
@@ -22,7 +25,10 @@ export async function withWaitFindings(
   if (readCauses === undefined || !observation.nodes.some(isUnready)) return plan;
   const input = { cluster, observation, confirmed: tools.confirmed };
   const waits = plan.steps
-    .map((step) => ({ step, absent: violationsOfStart(step, [], input).flatMap((one) => one.absent ?? []) }))
+    .map((step) => ({
+      step,
+      absent: violationsOfStart(step, [], input).flatMap((violation) => violation.absent ?? []),
+    }))
     .filter(({ step, absent }) => absent.length > 0 || kindOf(step).action === undefined);
   if (waits.length === 0) return plan;
   const causes = await readCauses(signal, known).catch((reason: unknown) => {

@@ -1,4 +1,4 @@
-/** The extra tools for rotation steps: the secrets and the bundle file. */
+/** Defines the extra tools for rotation steps: the secrets and the bundle file. */
 import { IchorError } from '../../../base/errors.ts';
 import type { Random } from '../../../base/system.ts';
 import type { KubernetesConnector } from '../../../kubernetes/port.ts';
@@ -10,7 +10,7 @@ export interface Rotation {
   readonly changes: readonly SecretChange[];
   /** The bundle's path, as the cluster file has it. */
   readonly file: string;
-  /** The path of the encrypted copy saved with each write. Undefined for a plain-text bundle without `backup.recipients`. */
+  /** The path of the encrypted copy saved with each write. It is undefined for a plain-text bundle without `backup.recipients`. */
   readonly copy: string | undefined;
   /** An earlier run has stored the new secrets. */
   readonly isResumed: boolean;
@@ -44,7 +44,7 @@ export function rotationOf({ rotation }: { readonly rotation?: Rotation | undefi
 }
 
 export function changeOf(tools: { readonly rotation?: Rotation | undefined }, id: string): SecretChange {
-  const change = rotationOf(tools).changes.find((one) => one.id === id);
+  const change = rotationOf(tools).changes.find((candidate) => candidate.id === id);
   if (change !== undefined) return change;
   throw new IchorError('internal', `this run does not rotate ${id}`);
 }

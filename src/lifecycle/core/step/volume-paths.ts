@@ -18,7 +18,7 @@ export function nodeObjectName(name: string, observation: Observation): string {
   return registeredNode(name, observation)?.name ?? (facts && valueOf(facts.identity))?.hostname?.split('.')[0] ?? name;
 }
 
-export type ReplicaMatcher = (replica: ReplicaPlace) => boolean;
+type ReplicaMatcher = (replica: ReplicaPlace) => boolean;
 
 export function wipedReplicaMatcher(step: Step, observation: Observation): ReplicaMatcher {
   const node = nodeObjectName(step.node ?? '', observation);
@@ -62,7 +62,7 @@ export function pathMatcher(
   };
 }
 
-/** The volume with the closest mount point above `path`. Other writable paths, such as /opt, are overlays on EPHEMERAL. */
+/** Returns the volume with the closest mount point above `path`. Other writable paths, such as /opt, are overlays on EPHEMERAL. */
 export function volumeAt(path: string, volumes: readonly ObservedVolume[]): ObservedVolume | undefined {
   if (path.startsWith('/dev/'))
     return volumes.find(({ id, location }) => path === location || path === `/dev/disk/by-partlabel/${id}`);
