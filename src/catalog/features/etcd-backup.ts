@@ -1,4 +1,5 @@
 /** Schedules in-cluster etcd snapshots with talos-backup. The bucket, keys and recipient come from `backup` in the cluster file. */
+import { isCronSchedule } from './cron-schedule.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import { parseS3Address, resolveS3Store } from '../s3-address.ts';
 import { isAtLeastMinor } from '../version.ts';
@@ -88,12 +89,14 @@ function lint({ options, cluster: { backup } }: FeatureUse): readonly FeatureRem
       message: 'talos-backup needs an age recipient to encrypt for',
       hint: 'Write `backup: { recipients: [age1…] }`. talos-backup uses the first X25519 key, and does not support post-quantum or plugin keys.',
     },
-    !/^(?:@[a-z]+|\S+(?: +\S+){4})$/.test(schedule ?? '@hourly') && {
-      ...error,
-      option: 'schedule',
-      message: '`schedule` is not a cron schedule',
-      hint: 'Write five fields in quotes, such as "0 */6 * * *".',
-    },
+    schedule !== undefined &&
+      !/^@[a-z]+$/.test(schedule) &&
+      !isCronSchedule(schedule) && {
+        ...error,
+        option: 'schedule',
+        message: '`schedule` is not a cron schedule',
+        hint: 'Write five fields in quotes, such as "0 */6 * * *".',
+      },
   ].filter((remark) => remark !== false);
 }
 

@@ -1,4 +1,5 @@
 /** Reads and checks the options of the feature `volume-backup`. */
+import { isCronSchedule } from './cron-schedule.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { FeatureOptions, FeatureRemark } from './feature.ts';
 import { mapOption, textOption, textsOption } from './options.ts';
@@ -65,7 +66,7 @@ export function lintVolumeBackupOptions(options: FeatureOptions): readonly Featu
   const error = byRule('feature-option-value');
 
   return [
-    !/^[\w*/,?-]+(?: +[\w*/,?-]+){4}$/.test(NAMED_SCHEDULES[schedule] ?? schedule) && {
+    !isCronSchedule(NAMED_SCHEDULES[schedule] ?? schedule) && {
       ...error,
       option: 'schedule',
       message: '`schedule` is not a cron schedule',
