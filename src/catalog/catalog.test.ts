@@ -62,7 +62,8 @@ test('every hardware profile has distinct probes that cover its extensions, and 
     expect(proven).toEqual(profile.extensions);
     expect(new Set(probes.map(describeProbe)).size).toBe(probes.length);
   }
-  for (const definition of FEATURES) expect(probesOfFeature(definition, USE).map(describeProbe)).not.toEqual([]);
+  for (const definition of FEATURES.filter(({ isJudgedByRules }) => !isJudgedByRules))
+    expect(probesOfFeature(definition, USE).map(describeProbe)).not.toEqual([]);
 });
 
 test('an extension that widens the attack surface gets a notice', () => {

@@ -27,7 +27,7 @@ export const BRIEFS = {
   kubectl: 'Run kubectl on the cluster, with 15-minute credentials',
   wipe: 'Erase and recreate one volume of a node',
   backup: 'Back up etcd, the cluster file and its secrets',
-  restore: 'Restore etcd, even onto blank machines, or the files of PVCs',
+  restore: 'Restore etcd, even onto blank machines, or PVCs',
   rebuild: 'Wipe the cluster or one machine, and create it again',
   destroy: 'Wipe the machines of the cluster, and delete its VMs',
   runbook: 'Print a recovery runbook for a machine, as Markdown',

@@ -21,7 +21,7 @@ export const VOLUME_BACKUP_PLACES = {
   secret: NAME,
   secretKey: 'RESTIC_PASSWORD',
   /** The label of a CronJob and its pods. Its value is the name of the CronJob. */
-  jobLabel: 'ichor.dev/volume-backup',
+  jobLabel: 'app.kubernetes.io/instance',
   /** Beside the cluster file. */
   passwordFile: 'volume-backup.sops.yaml',
   passwordKey: 'password',
@@ -42,7 +42,7 @@ export const VOLUME_BACKUP: FeatureDefinition = {
   isJudgedByRules: true,
   addon: addonOf,
   inCluster: 'a CronJob for each node, which runs restic on the folders of local-path',
-  removal: ['Remove the feature from the file. `ichor apply` deletes its CronJobs.'],
+  removal: ['Its CronJobs are deleted, so no further backup is taken.'],
   stays: [`the backups stay in their bucket, and need the password in ${VOLUME_BACKUP_PLACES.passwordFile}`],
   notes: [
     'A copy of a running database may be inconsistent. Let the database write a dump into its PVC before the backup.',

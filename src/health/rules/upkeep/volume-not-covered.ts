@@ -6,6 +6,7 @@ export const volumeNotCovered: Rule = {
   id: 'volume-not-covered',
   component: 'upkeep',
   reads: ['upkeep'],
+  settings: [],
   title: 'A local-path PVC lies where volume-backup does not look',
   why: "The job saves only the folders with local-path's default names, on the nodes that have both features.",
   remedy: [

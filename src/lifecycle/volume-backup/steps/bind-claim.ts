@@ -19,9 +19,7 @@ export const bindClaim = defineStep<BindStep>({
   deadlineMs: 3 * 60_000,
   describe: ({ node, args }) => `bind the PVC ${args.claim} on ${node}`,
   judge: (step, _observation, _before, accepted = 0) =>
-    accepted > 0
-      ? done('it has a folder')
-      : due(step.waitingFor, `\`kubectl -n ${step.args.claim.replace('/', ' describe pvc ')}\` shows why it has none.`),
+    accepted > 0 ? done('it has a folder') : due(step.waitingFor, '`kubectl describe pvc` shows why it has none.'),
   action: {
     async run({ node, args, waitingFor }, context) {
       const { signal, observation } = context;
