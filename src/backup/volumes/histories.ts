@@ -7,6 +7,8 @@ export interface History {
   readonly newest: VolumeBackup;
   /** It holds the files that a restore has replaced, so it is taken only by name. */
   readonly isReplaced: boolean;
+  /** It went on in another folder, as it does after a restore. */
+  readonly wasRestored: boolean;
 }
 
 /** The line in a folder's mark. */
@@ -38,7 +40,12 @@ export function historiesOf(backups: readonly VolumeBackup[], claim: string, unt
 
   return usable
     .filter((backup) => usable.find(({ history }) => history === backup.history) === backup)
-    .map((newest) => ({ id: newest.history, newest, isReplaced: newest.occasion === 'before-restore' }));
+    .map((newest) => ({
+      id: newest.history,
+      newest,
+      isReplaced: newest.occasion === 'before-restore',
+      wasRestored: usable.some(({ history, since }) => history === newest.history && since !== newest.since),
+    }));
 }
 
 export type BackupChoice =
@@ -64,11 +71,16 @@ export function chooseBackup(
   return { kind: 'open', histories: candidates, suggested: unrestoredHistory(candidates, mark) ?? present ?? first };
 }
 
-/** The history whose files the present folder lacks, because it began afresh. A restore of any history settles that. */
+/**
+ * The history whose files the present folder lacks, because it began afresh. After several losses without a restore it is the first one, since
+ * the later ones began without its files. A restore of any history settles all before it.
+ */
 export function unrestoredHistory(histories: readonly History[], mark: HistoryMark | undefined): History | undefined {
   if (mark?.isRestored === true) return undefined;
 
-  return histories.find(({ id, isReplaced }) => !isReplaced && id !== mark?.history);
+  const former = histories.filter(({ id, isReplaced }) => !isReplaced && id !== mark?.history);
+
+  return former.find(({ wasRestored }) => wasRestored) ?? former.at(-1);
 }
 
 /** The newest backup of the files that the folder has now. */

@@ -160,11 +160,14 @@ function lostInRebuild(
   const endedAt = Math.max(...backups.map(({ takenAt }) => takenAt).filter((takenAt) => takenAt < bornAt));
 
   return [...groupBy(others, ({ claim }) => claim)].flatMap(([claim, own]) => {
-    const last = historiesOf(own, claim, bornAt).find(({ isReplaced }) => !isReplaced)?.newest;
+    const histories = historiesOf(own, claim, bornAt);
+    const last = histories.find(({ isReplaced }) => !isReplaced)?.newest;
     const options = backedUpNode(input.cluster, last?.node ?? '')?.options ?? {};
     const wasInUse = last !== undefined && endedAt - last.takenAt <= overdueAfterMs(options);
     if (!wasInUse || isExcludedClaim(options, claim) || own.some(({ since }) => since > bornAt)) return [];
 
-    return { claim, coverage: 'covered', unrestored: { history: last.history, takenAt: last.takenAt } };
+    const { history, takenAt } = unrestoredHistory(histories, undefined)?.newest ?? last;
+
+    return { claim, coverage: 'covered', unrestored: { history, takenAt } };
   });
 }

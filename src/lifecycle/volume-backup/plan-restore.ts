@@ -142,7 +142,7 @@ function openChoiceError(
     'refused',
     ['a PVC began afresh after a loss, so it has several histories:', ...lines].join('\n'),
     {
-      hint: `${NOTHING_CHANGED} Choose with --history. This restores the files from before the last loss: \`${command}\``,
+      hint: `${NOTHING_CHANGED} Choose with --history. This restores the files that were lost first: \`${command}\``,
     },
   );
 }

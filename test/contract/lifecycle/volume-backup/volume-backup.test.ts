@@ -225,6 +225,26 @@ describe('a run that erases a PVC', () => {
     expect(files()).toEqual({});
   });
 
+  test('still names the first history after a second loss, until a restore settles it', async () => {
+    const { world, write } = await withNotes();
+    const named = async () => /--history (\w+)/.exec(JSON.stringify(await volumeCauses(world)))?.[1];
+
+    await run(world, wipe());
+    const first = await named();
+    write('fresh');
+    await run(world, wipe());
+
+    expect(first).toBeDefined();
+    expect(await named()).toBe(first);
+
+    const later = await memoryVolumeBackups(world.simulation).list(signal);
+    const second = later.find(({ history }) => history !== first)?.history;
+    await run(world, restore({ histories: [second] }));
+    await run(world, wipe());
+
+    expect(await named()).toBe(second);
+  });
+
   test('saves a PVC on a partition that a rebuild keeps, but not before a wipe of EPHEMERAL', async () => {
     const { world } = await withNotes(`${fileWithBackups()}${DATA_VOLUME}`);
     const rulesOf = async (operation: Operation) =>
