@@ -21,7 +21,7 @@ export const VOLUME_BACKUP_PLACES = {
   secret: NAME,
   secretKey: 'RESTIC_PASSWORD',
   /** The label of a CronJob and its pods. Its value is the name of the CronJob. */
-  jobLabel: 'app.kubernetes.io/instance',
+  jobLabel: 'app.kubernetes.io/component',
   /** Beside the cluster file. */
   passwordFile: 'volume-backup.sops.yaml',
   passwordKey: 'password',

@@ -40,7 +40,7 @@ interface Loss {
 
 /** A cluster without the feature, and a plan that erases nothing, cost no call. */
 export async function withClaimBackups(plan: Plan, input: PlanInput, tools: Tools, signal: AbortSignal): Promise<Plan> {
-  const wipes = plan.steps.filter(isWipe);
+  const wipes = plan.steps.filter((step) => isWipe(step) || abandonsNode(step, plan));
   if (tools.volumeBackups === undefined || wipes.length === 0) return plan;
 
   const listing = tools.volumeBackups.list(timeoutSignal(LIST_TIMEOUT_MS, signal));
@@ -108,6 +108,11 @@ function isWhollySaved(loss: Loss, input: PlanInput): boolean {
   return loss.whyUnsaved === undefined && coveredClaims(loss, input).length === loss.claims.length;
 }
 
+/** True for the deletion of a Node whose machine the plan does not wipe, as when it is dead. */
+function abandonsNode(step: Step, { steps }: Plan): boolean {
+  return traitsOf(step).deletesNode !== undefined && !steps.some((other) => other.node === step.node && isWipe(other));
+}
+
 const LIST_TIMEOUT_MS = 15_000;
 
 function readFact<T>(task: () => Promise<T>, signal: AbortSignal): Promise<Fact<T>> {
@@ -127,10 +132,17 @@ function claimLoss(step: Step, { steps }: Plan, all: readonly LocalPathClaim[], 
   const own = steps.filter((other) => other.node === node);
   const losesAll = own.some((other) => traitsOf(other).deletesNode !== undefined || erasesCluster(other, input));
 
-  const isLost = losesAll ? () => step === own.find(isWipe) : wipedPathMatcher(step, nodeIn(observation, node)?.facts);
+  const isLost = losesAll
+    ? () => step === (own.find(isWipe) ?? step)
+    : wipedPathMatcher(step, nodeIn(observation, node)?.facts);
   const claims = all.filter(({ host, path }) => host === nodeObjectName(node, observation) && isLost(path));
 
-  return { step, node, claims, whyUnsaved: whyNoSave(node, claims, input) };
+  return {
+    step,
+    node,
+    claims,
+    whyUnsaved: whyNoSave(node, claims, input) ?? (isWipe(step) ? undefined : 'its machine is left as it is'),
+  };
 }
 
 function whyNoSave(node: string, claims: readonly LocalPathClaim[], input: PlanInput): string | undefined {

@@ -180,6 +180,7 @@ interface Loss extends Place {
   /** Whether a wipe's run backs up the local-path PVCs that it has `erased`. */
   readonly backup?: ReturnType<typeof claimBackupOf>;
   readonly erased?: readonly string[];
+  readonly endsCluster?: boolean | undefined;
 }
 
 function lossByWipe(step: Step, observation: Observation): Loss {
@@ -187,7 +188,15 @@ function lossByWipe(step: Step, observation: Observation): Loss {
   const facts = nodeIn(observation, name)?.facts;
   const has = wipedPathMatcher(step, facts);
   const mounts = ((facts && valueOf(facts.volumes)) ?? []).flatMap(({ id }) => mountPathOf(id) ?? []).filter(has);
-  return { name, has, mounts, fate: 'is wiped', backup: claimBackupOf(step), erased: claimsErasedBy(step) };
+  return {
+    name,
+    has,
+    mounts,
+    fate: 'is wiped',
+    backup: claimBackupOf(step),
+    erased: claimsErasedBy(step),
+    endsCluster: traitsOf(step).givesUpQuorum,
+  };
 }
 
 /** Names the claims and host folders that have data in the place. */
@@ -200,7 +209,7 @@ export function placeFindings(loss: Loss, load: ClusterLoad, observation: Observ
       describeClaims(claims, load),
       isOfKubelet
         ? 'The files stay on the disk, but a pod that starts afterwards may not find them. Keep the entry while the claims are in use.'
-        : `The claims stay bound. ${keepHint(loss, claims, load, observation)}`,
+        : `${loss.endsCluster === true ? '' : 'The claims stay bound. '}${keepHint(loss, claims, load, observation)}`,
     );
   const claims = claimsIn(loss, node, load);
   // The finding of the folders names these by their pods.
@@ -234,7 +243,7 @@ function keepHint(
   if (backup === 'all' && claims.every((claim) => erased.includes(claim)))
     return 'Afterwards, `ichor status` names the command that restores their files.';
 
-  return `${backup === 'none' ? 'Ichor has no backup of them. ' : ''}${copyHint(name, paths, observation)}`;
+  return `${backup === 'none' ? 'Ichor knows of no backup of them. ' : ''}${copyHint(name, paths, observation)}`;
 }
 
 /** Returns the claims, host folders and last replicas that the node loses with EPHEMERAL. A claim without a known path counts. */

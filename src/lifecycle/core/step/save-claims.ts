@@ -66,6 +66,8 @@ export async function saveClaims(
   await stopUsers({ node, claims, cordon }, context);
 
   const filled = await claimsWithFiles(node, claims, context);
+  const empty = claims.filter((name) => !filled.some(({ claim }) => claim === name));
+  if (empty.length > 0) report(`no new backup of ${empty.join(', ')}, since ${node} has no files of it`, 'notice');
   if (filled.length === 0) return;
 
   const items = filled.map(({ path }) => [posix.basename(path), 'before-wipe'] as const);

@@ -245,6 +245,20 @@ describe('a run that erases a PVC', () => {
     expect(await named()).toBe(second);
   });
 
+  test('names the backups of a dead node that is removed', async () => {
+    const { world } = await withNotes();
+    world.simulation.fault(NODE, { kind: 'dead' });
+
+    const { plan } = await world.using((opened) => opened.preview(operations.remove({ node: NODE }), signal));
+
+    expect(plan.findings).toContainEqual(
+      expect.objectContaining({
+        rule: 'volumes-not-backed-up',
+        message: expect.stringMatching(/notes \(\d+ minutes? old/),
+      }),
+    );
+  });
+
   test('saves a PVC on a partition that a rebuild keeps, but not before a wipe of EPHEMERAL', async () => {
     const { world } = await withNotes(`${fileWithBackups()}${DATA_VOLUME}`);
     const rulesOf = async (operation: Operation) =>
