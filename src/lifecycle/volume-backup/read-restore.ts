@@ -79,7 +79,7 @@ function selectClaims(entries: readonly string[], known: readonly string[]): rea
   throw new IchorError('not-found', unknown === 'all' ? 'no PVC has a backup' : `${unknown} has no backup`, {
     hint:
       known.length === 0
-        ? 'The first backups are taken in the night after the feature was installed.'
+        ? 'The first backups are taken at night. `kubectl -n volume-backup create job first --from=cronjob/backup-NODE` takes them now.'
         : `Write NAMESPACE/NAME, a namespace or \`all\`. These PVCs have backups: ${known.join(', ')}.`,
   });
 }

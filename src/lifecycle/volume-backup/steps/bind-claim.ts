@@ -19,13 +19,13 @@ export const bindClaim = defineStep<BindStep>({
   deadlineMs: 3 * 60_000,
   describe: ({ node, args }) => `bind the PVC ${args.claim} on ${node}`,
   judge: (step, _observation, _before, accepted = 0) =>
-    accepted > 0 ? done('it has a folder') : due(step.waitingFor, '`kubectl describe pvc` shows why it has none.'),
+    accepted > 0 ? done('the PVC has a folder') : due(step.waitingFor, '`kubectl describe pvc` shows why it has none.'),
   action: {
     async run({ node, args, waitingFor }, context) {
       const { signal, observation } = context;
       const server = serverOf(context);
       if ((await listLocalPathClaims(server, { signal })).some(({ claim }) => claim === args.claim))
-        return { kind: 'accepted', evidence: 'it has a folder' };
+        return { kind: 'accepted', evidence: `${args.claim} has a folder` };
 
       const name = nodeObjectName(node, observation);
       await changeObject(

@@ -56,8 +56,7 @@ export const fetchVolumes = defineStep<FetchStep>({
       });
 
       const why = await runVolumeTask({ node, task: 'fetch', items }, context);
-      if (why === undefined)
-        return { kind: 'accepted', evidence: 'the files lie beside the present ones, and are verified' };
+      if (why === undefined) return { kind: 'accepted', evidence: 'the backup is fetched and verified' };
 
       throw new IchorError('failed', `the backup could not be fetched on ${node}: ${why}`, {
         hint: `${UNCHANGED} Fix the cause, and run this again.`,
@@ -111,7 +110,8 @@ export const saveReplaced = defineStep<NodeStep<{ claims: Texts }>>({
       const items = (await foldersOf(args.claims, context)).map((folder) => [folder, 'before-restore'] as const);
 
       const why = await runVolumeTask({ node, task: 'save', items }, context);
-      if (why === undefined) return { kind: 'accepted', evidence: 'they are saved as a history of their own' };
+      if (why === undefined)
+        return { kind: 'accepted', evidence: 'the present files are saved as a history of their own' };
 
       throw new IchorError('failed', `the present files on ${node} could not be backed up: ${why}`, {
         hint: `${UNCHANGED} Fix the cause, and run this again. To replace them without a backup, add ${confirmText([skipSaveToken(node)])}.`,
@@ -127,7 +127,8 @@ export const swapVolumes = defineStep<SwapStep>({
   ...ACTS_ONCE,
   kind: 'swap-volumes',
   describe: ({ node, args }) => `swap in the restored files of ${args.claims.join(', ')} on ${node}`,
-  outcome: ({ args }) => ({ does: [], erases: args.replaced.map(presentFilesText) }),
+  // The plan shows the replaced files by their consents.
+  outcome: () => NO_OUTCOME,
   action: {
     async run({ node, args }, context) {
       const users = await listClaimUsers(serverOf(context), args.claims, { signal: context.signal });
