@@ -300,7 +300,7 @@ function whyEffectWaits(node: string, difference: ConfigDifference, blockers: Ch
     case 'installer':
       return 'only the Talos installer reads this setting, so it takes effect when the node is reinstalled';
     case 'reset':
-      return dropsSecureBoot(difference) ? (whyBlocked ?? WHY_SECURE_BOOT_STAYS) : WHY_REINSTALL_ONLY;
+      return dropsSecureBoot(difference) ? (whyBlocked ?? WHY_SECURE_BOOT_STAYS) : whyReinstallOnly(node);
     case 'never':
       if (HOSTNAME.is(difference) && difference.from !== undefined)
         return whyBlocked ?? renameReason(node, difference.from);
@@ -317,8 +317,9 @@ function whyEffectWaits(node: string, difference: ConfigDifference, blockers: Ch
 const WHY_SECURE_BOOT_STAYS =
   'the node was installed for Secure Boot: write `image: { secureboot: true }`, or turn Secure Boot off in its firmware and reinstall it';
 
-const WHY_REINSTALL_ONLY =
-  'only a reinstall applies it: `ichor reset NODE system-disk`, then boot the machine into maintenance';
+function whyReinstallOnly(node: string): string {
+  return `only a reinstall applies it: \`ichor reset ${node} system-disk\`, then boot the machine into maintenance`;
+}
 
 function whyManifestsStay(difference: ConfigDifference, whyBlocked: string | undefined): string | PendingReason {
   if (disablesFlannel(difference)) return whyBlocked ?? WHY_FLANNEL_STAYS;

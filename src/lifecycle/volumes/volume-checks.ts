@@ -70,7 +70,7 @@ export function installDiskMoved({ node, observed, config }: InstallingNode): re
     {
       ...byRule('install-disk-is-another'),
       message: `${node.name}: \`install.disk\` matches ${chosen.disk.devPath}, and Talos runs from ${system.devPath}`,
-      hint: 'Correct `install.disk`: with such a selector a new install would overwrite the wrong disk.',
+      hint: 'Correct `install.disk`, or the patch that sets it: with such a selector a new install would overwrite the wrong disk.',
     },
   ];
 }

@@ -126,3 +126,9 @@ test('a taint that a patch brings back is reported at that patch', async () => {
   expect(variedFile(variation).split('\n')[(finding?.where?.line ?? 0) - 1]).toContain('allowScheduling');
   expect(finding?.hint).not.toContain('scheduling: true');
 });
+
+test('a patch that moves the install of all nodes names each of them', async () => {
+  const [finding] = await conflicts('talos: v1.14.1', 'patches: [{ machine: { install: { disk: /dev/vdb } } }]');
+
+  expect(finding?.message).toMatch(/has no effect on `\S+`: .* \(also on \S+\)$/);
+});

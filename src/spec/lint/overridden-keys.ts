@@ -4,6 +4,7 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { SourcePosition } from '../../base/errors.ts';
+import { groupBy } from '../../base/node-names.ts';
 import { optional } from '../../base/record.ts';
 import type { ConfigHistory, EffectiveConfig } from '../../talos/effective/effective-config.ts';
 import type { Finding } from '../finding.ts';
@@ -15,8 +16,20 @@ import { firstSourcePosition, type ConfigRule, type ConfiguredCluster } from './
 
 export const overriddenKeysRule: ConfigRule = {
   name: 'no patch disagrees with a key of the file',
-  check: (cluster) => cluster.nodes.flatMap((node) => checkNode(cluster, node)),
+  check: (cluster) => withOtherNodes(cluster.nodes.flatMap((node) => checkNode(cluster, node))),
 };
+
+/** Of a patch for many nodes, only the first node's finding is shown. Its warning names the others, whose disks may be at stake. */
+function withOtherNodes(findings: readonly Finding[]): readonly Finding[] {
+  const byPlace = groupBy(findings, ({ severity, where }) => JSON.stringify([severity, where]));
+
+  return [...byPlace.values()].flatMap(([first, ...rest]) => {
+    const others = [...new Set(rest.flatMap(({ node }) => (node === first.node ? [] : (node ?? []))))];
+    if (first.severity !== 'warning' || others.length === 0) return [first, ...rest];
+
+    return [{ ...first, message: `${first.message} (also on ${others.join(', ')})` }, ...rest];
+  });
+}
 
 /** Names a key with its place, for a finding that points at a patch. */
 export function keyAt(name: string, where: SourcePosition | undefined): string {

@@ -15,7 +15,7 @@ import {
   type NodeObservation,
   type Observation,
 } from '../../../observe/facts/observation.ts';
-import type { ConfigDifference } from '../../../observe/machine-config/diff.ts';
+import { shownName, type ConfigDifference } from '../../../observe/machine-config/diff.ts';
 import { isImageOf, affectsTalosManifests } from '../../../observe/machine-config/kubernetes-images.ts';
 import type { NodeSpec } from '../../../spec/model.ts';
 import { changeNode, renderedConfig, type OpenNode } from '../../core/step/change-node.ts';
@@ -342,6 +342,11 @@ function isRewritten({ facts }: NodeObservation): boolean {
   return valueOf(facts.config)?.isRewritten === true;
 }
 
+/** A list counts as one setting, and so does a setting that two documents share. */
+function settingNames(differences: readonly ConfigDifference[]): string {
+  return [...new Set(differences.map((difference) => shownName(difference).replace(/\[\d+\]$/, '')))].join(', ');
+}
+
 function judge(step: ChangeStep, observation: Observation, before?: Observation): Judgement {
   const name = step.node;
   const node = nodeIn(observation, name);
@@ -350,7 +355,7 @@ function judge(step: ChangeStep, observation: Observation, before?: Observation)
   if (config.kind === 'unread') return pending(`the config of ${name} (${config.why})`);
   const places = new Set(step.args.places);
   const left = config.value.differences.filter(({ place }) => place !== undefined && places.has(place));
-  if (left.length > 0) return due(`${name} to take ${left.map(changeText).join(', ')}`);
+  if (left.length > 0) return due(`${name} to take ${settingNames(left)}`);
   if (notInEffect.kind === 'unread')
     return pending(`${name} to report which settings are in effect (${notInEffect.why})`);
   const restarts = step.args.restarts;
