@@ -12,8 +12,12 @@ import { SITE } from '../cluster/site.ts';
 import { localPathImage } from '../controllers/images.ts';
 import { resticImage } from './images.ts';
 
+/** SeaweedFS names sockets in /tmp after its ports, whatever the network namespace. On the default ports it would join any other instance. */
+const S3_PORT = 18_333;
+const PORTS = `-s3.port=${S3_PORT} -master.port=19333 -volume.port=18380 -filer.port=18388`;
+
 export const STORE = {
-  endpoint: `http://${SITE.registry.address}:8333`,
+  endpoint: `http://${SITE.registry.address}:${S3_PORT}`,
   id: 'lab-key',
   secret: 'lab-secret-key',
 } as const;
@@ -25,7 +29,7 @@ export async function startStore(cluster: RealCluster, state: 'working' | 'full'
 
   const { address } = SITE.registry;
   const flags = [
-    ...`-s3 -s3.config=s3.json -s3.port.iceberg=0 -dir=. -ip=${address} -ip.bind=${address}`.split(' '),
+    ...`-s3 -s3.config=s3.json -s3.port.iceberg=0 ${PORTS} -dir=. -ip=${address} -ip.bind=${address}`.split(' '),
     '-master.volumeSizeLimitMB=1024',
     '-volume.max=30',
     `-volume.minFreeSpace=${state === 'full' ? '1000000GiB' : '1MiB'}`,
